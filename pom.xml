@@ -55,14 +55,14 @@
       io/stave/*Test, io/stave/engine/**/*Test, io/stave/cache/*Test, io/stave/metrics/*Test, io/stave/spring/*Test,
       io/stave/cli/**/*Test, io/stave/docs/*Test, io/stave/crash/byteman/*Test, **/*Properties,
       !**/DirectMemoryTest, !**/MemoryFailureTest, !**/SnapshotLimitsTest, !**/FullDiskTest, !**/RealDamageTest,
-      !**/StatsFileTest, !**/KeydirProperties, !**/DeadRangeProperties, !**/ArgumentsTest, !**/BesideWriterTest,
+      !**/StatsFileTest, !**/KeyDirectoryProperties, !**/DeadRangeProperties, !**/ArgumentDecoderTest, !**/ConcurrentWriterTest,
       !**/LargeValuesTest, !**/TourTest, !**/TourProcessTest,
       <!-- The server's quickest tests. -->
       io/stave/server/*Test, io/stave/server/service/*Test, io/stave/server/util/*Test, io/stave/server/metrics/*Test,
       io/stave/server/replica/**/*Test, io/stave/server/redis/commands/*Test, io/stave/server/redis/resp/*Test,
-      **/HttpFrontEndTest, **/GrpcTest, **/RedisClientsTest, **/ExposureTest, !**/ReplicaChangesTest,
+      **/HttpFrontEndTest, **/GrpcTest, **/RedisClientsTest, **/ExposureCheckTest, !**/ReplicaChangesTest,
       <!-- A sample of simulated and real clusters. -->
-      **/SimulationTest, **/RedisClusterTest, **/LossTest
+      **/SimulationTest, **/RedisClusterTest, **/NodeLossTest
     </stave.tests>
     <stave.crash.tests>**/KillCrashIT, **/RulesCrashIT, **/BytemanCrashIT, **/*JarsIT</stave.crash.tests>
     <!-- The runs in specially configured JVMs need -Dlong or -Dproof. -->
@@ -862,7 +862,7 @@
                   <groups>any() | none()</groups>
                   <skipITs>${stave.chronicle.skip}</skipITs>
                   <!-- Unlike includes, this is not overridden by -Dit.test. -->
-                  <test>ChronicleKeydirTest, OffHeapMapTest, KeydirContractTest, KeydirFileTest, KeydirSwitchTest, TwinsTest,
+                  <test>ChronicleKeydirTest, OffHeapMapTest, KeydirContractTest, KeydirFileTest, KeydirSwitchTest, FingerprintCollisionsTest,
                     KeydirCrashStatesTest</test>
                 </configuration>
               </execution>
@@ -891,7 +891,7 @@
                   <forkCount>1</forkCount>
                   <reportsDirectory>${project.build.directory}/direct-memory-reports</reportsDirectory>
                   <skipITs>${stave.direct.skip}</skipITs>
-                  <test>KeySpaceTest, SnapshotGetTest, SnapshotConcurrencyTest, ChangesBesideWritersTest, BatchesTest,
+                  <test>KeySpaceTest, SnapshotGetTest, SnapshotConcurrencyTest, ChangesConcurrencyTest, BatchesTest,
                     AsyncWritesTest, RestoreTest, ReadOnlyStoreTest</test>
                 </configuration>
               </execution>

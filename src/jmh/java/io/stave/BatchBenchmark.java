@@ -16,10 +16,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/**
- * What a batch costs, made and applied without a force, by the number of its records: keys of a million, values of 100
- * bytes.
- */
+/** Measures building and applying a batch without fsync, by batch size. Uses one million keys and 100-byte values. */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.MICROSECONDS)

@@ -10,17 +10,16 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A store in a temporary directory with keys of 16 bytes, numbered; deleted when it is closed. Set
- * {@code java.io.tmpdir} to the disk to be measured.
+ * A temporary store filled with numbered 16-byte keys, deleted on close. Set {@code java.io.tmpdir} to the disk to be
+ * measured.
  */
 final class FilledStore implements AutoCloseable {
 
     /** The length of every key. */
     static final int KEY_BYTES = 16;
 
-    private static final int IN_A_BATCH = 1_000;
+    private static final int BATCH_SIZE = 1_000;
 
-    /** The store. */
     final Stave stave;
 
     private final Path directory;
@@ -31,14 +30,14 @@ final class FilledStore implements AutoCloseable {
         try {
             directory = Files.createTempDirectory("stave-benchmark-");
         } catch (IOException e) {
-            throw new StoreIOException("no directory for the benchmark", e);
+            throw new StoreIOException("cannot create the benchmark directory", e);
         }
         stave = Stave.open(directory, Options.defaults().durability(durability));
         byte[] value = value(valueBytes);
         WriteOptions unforced = WriteOptions.defaults().durability(Durability.OS);
         for (int i = 0; i < keys; ) {
             Batch batch = new Batch();
-            for (int last = Math.min(keys, i + IN_A_BATCH); i < last; i++) {
+            for (int last = Math.min(keys, i + BATCH_SIZE); i < last; i++) {
                 batch.put(key(i), value);
             }
             stave.apply(batch, unforced);
@@ -50,12 +49,12 @@ final class FilledStore implements AutoCloseable {
         return set(new byte[KEY_BYTES], number);
     }
 
-    /** Any key that is there. */
+    /** A random existing key. */
     byte[] present(byte[] key) {
         return set(key, ThreadLocalRandom.current().nextInt(keys));
     }
 
-    /** Any key that is not. */
+    /** A random absent key. */
     byte[] absent(byte[] key) {
         return set(key, ~ThreadLocalRandom.current().nextInt(keys));
     }
@@ -65,7 +64,7 @@ final class FilledStore implements AutoCloseable {
         return key;
     }
 
-    /** Bytes that do not compress. */
+    /** Incompressible bytes. */
     static byte[] value(int bytes) {
         byte[] value = new byte[bytes];
         new SplittableRandom(bytes).nextBytes(value);

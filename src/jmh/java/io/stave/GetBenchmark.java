@@ -18,7 +18,7 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What it costs to read one key of a million, chosen at random, its value in the page cache. */
+/** Measures a get of a random key out of one million, with the value in the page cache. */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -35,9 +35,9 @@ public class GetBenchmark {
 
     private FilledStore store;
 
-    /** What each thread has of its own. */
+    /** Per-thread state. */
     @State(Scope.Thread)
-    public static class Mine {
+    public static class ThreadState {
         final byte[] key = new byte[FilledStore.KEY_BYTES];
     }
 
@@ -52,35 +52,35 @@ public class GetBenchmark {
     }
 
     @Benchmark
-    public byte @Nullable [] hit(Mine mine) {
+    public byte @Nullable [] hit(ThreadState mine) {
         return store.stave.get(store.present(mine.key));
     }
 
     @Benchmark
     @Threads(2)
-    public byte @Nullable [] hitByTwo(Mine mine) {
+    public byte @Nullable [] hitByTwo(ThreadState mine) {
         return hit(mine);
     }
 
     @Benchmark
-    public byte @Nullable [] miss(Mine mine) {
+    public byte @Nullable [] miss(ThreadState mine) {
         return store.stave.get(store.absent(mine.key));
     }
 
     @Benchmark
     @Threads(2)
-    public byte @Nullable [] missByTwo(Mine mine) {
+    public byte @Nullable [] missByTwo(ThreadState mine) {
         return miss(mine);
     }
 
-    /** The value is lent, not copied. */
+    /** A zero-copy read. */
     @Benchmark
-    public @Nullable Integer lent(Mine mine) {
+    public @Nullable Integer lent(ThreadState mine) {
         return store.stave.read(store.present(mine.key), (value, version) -> (int) value.get(0));
     }
 
     @Benchmark
-    public boolean contains(Mine mine) {
+    public boolean contains(ThreadState mine) {
         return store.stave.contains(store.present(mine.key));
     }
 }

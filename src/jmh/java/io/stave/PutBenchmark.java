@@ -20,8 +20,8 @@ import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What it costs to overwrite one key of a million, chosen at random, for each durability; merges run beside it as they
- * have to.
+ * Measures overwriting a random key out of one million at each durability level, with background merges running as
+ * needed.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -40,16 +40,16 @@ public class PutBenchmark {
     @Param({"OS", "INTERVAL", "SYNC"})
     String durability;
 
-    /** Threads that wait for changes and take them over, as they come. */
+    /** The number of threads that follow the change feed. */
     @Param("0")
     int followers;
 
     private FilledStore store;
     private byte[] value;
 
-    /** What each thread has of its own. */
+    /** Per-thread state. */
     @State(Scope.Thread)
-    public static class Mine {
+    public static class ThreadState {
         final byte[] key = new byte[FilledStore.KEY_BYTES];
     }
 
@@ -88,25 +88,25 @@ public class PutBenchmark {
     }
 
     @Benchmark
-    public long put(Mine mine) {
+    public long put(ThreadState mine) {
         return store.stave.put(store.present(mine.key), value);
     }
 
     @Benchmark
     @Threads(16)
-    public long putBySixteen(Mine mine) {
+    public long putBySixteen(ThreadState mine) {
         return put(mine);
     }
 
-    /** Not waited for: the store makes whoever is too fast for it wait. */
+    /** Does not wait for the result; the store's backpressure limits the rate. */
     @Benchmark
-    public CompletableFuture<Long> putAsync(Mine mine) {
+    public CompletableFuture<Long> putAsync(ThreadState mine) {
         return store.stave.putAsync(store.present(mine.key), value);
     }
 
-    /** Adds nothing to the keys in the end. */
+    /** Leaves the key count unchanged. */
     @Benchmark
-    public long deleteAndPut(Mine mine) {
+    public long deleteAndPut(ThreadState mine) {
         store.stave.delete(store.present(mine.key));
         return store.stave.put(mine.key, value);
     }

@@ -6,55 +6,55 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Puts and deletes that are applied all or none, and conditions that they depend on.
+ * A set of puts and deletes that is applied atomically, optionally guarded by version conditions.
  *
  * <pre>{@code
  * BatchResult moved = store.apply(new Batch()
- *         .require(from, fromVersion)          // nobody has written either of them in between
+ *         .require(from, fromVersion)          // neither key has changed since it was read
  *         .require(to, toVersion)
  *         .put(from, less)
  *         .put(to, more));
  * }</pre>
  *
- * <p>A batch is filled without any store: nothing is locked or written before {@link Stave#apply(Batch)}. It copies
- * keys and values when they are added, so arrays and buffers may be used again at once. Applying does not consume it:
- * it may be applied again, to another store too, and {@link #clear()} empties it. The writes take effect in the order
- * they were added; of several to one key the last one stays.
+ * <p>A batch is independent of any store: nothing is locked or written until {@link Stave#apply(Batch)}. Keys and
+ * values are copied as they are added, so their arrays and buffers can be reused immediately. Applying a batch does not
+ * consume it: it can be applied again, to any store, until {@link #clear()} empties it. Writes take effect in the order
+ * they were added, so the last write to a key wins.
  *
- * <p>{@link #bytes()} is at most {@value Stave#MAX_BATCH_BYTES}. What would exceed it is refused when it is added, and
- * the batch remains as it was. Until it is cleared a batch takes about as much of the heap.
+ * <p>{@link #bytes()} is limited to {@value Stave#MAX_BATCH_BYTES}. An operation that would exceed the limit is
+ * rejected and leaves the batch unchanged. A batch occupies about {@code bytes()} of heap until it is cleared.
  *
- * <p>Not safe for use by several threads at once; it must not change while it is being applied. After
- * {@code applyAsync} has returned it may.
+ * <p>Not thread-safe. A batch must not be modified while it is being applied, but may be as soon as {@code applyAsync}
+ * returns.
  *
  * @since 0.1
  */
 public final class Batch {
-    /** The bytes of a record beside key, value and expiry; a condition is counted as if it were a record. */
+    /** Size of a record excluding key, value and expiry. A condition is counted as a record. */
     private static final int RECORD_HEADER = 20;
 
     private static final int EXPIRY = 8;
 
-    private static final int FIRST_CHUNK = 1024;
-    private static final int LARGEST_CHUNK = 1 << 20;
+    private static final int INITIAL_CHUNK_SIZE = 1024;
+    private static final int MAX_CHUNK_SIZE = 1 << 20;
 
-    /** The chunks that are kept for what is added after a clear. */
+    /** Number of chunks retained for reuse by {@link #clear()}. */
     private static final int KEPT_CHUNKS = 4;
 
     private static final byte PUT = 1;
     private static final byte DELETE = 2;
     private static final byte REQUIRE = 3;
 
-    /** What every entry begins with. */
+    /** Size of the prefix common to all entries. */
     private static final int KIND_AND_KEY_LENGTH = 1 + 2;
 
     /**
-     * Entries one after the other, up to the position: kind u8, key length u16; of a put the value length i32 and the
-     * place of its options in {@link #options} i32, of a condition the version i64; key; value.
+     * Entries, packed up to each chunk's position: kind u8, key length u16; for a put, value length i32 and index into
+     * {@link #options} i32; for a condition, version i64; then key and value.
      */
     private final List<ByteBuffer> chunks = new ArrayList<>();
 
-    /** Which chunk the next entry goes into, if it has space for it; those behind it are empty. */
+    /** Index of the chunk being filled. Later chunks are empty. */
     private int filling;
 
     private final List<WriteOptions> options = new ArrayList<>();
@@ -62,29 +62,29 @@ public final class Batch {
     private int conditions;
     private long bytes;
 
-    /** Is shown what a batch holds: {@link Batch#forEach(Visitor)}. Buffers are read-only and big-endian. */
+    /** Receives the contents of a batch from {@link Batch#forEach(Visitor)}. Buffers are read-only and big-endian. */
     public interface Visitor {
         /**
-         * A put.
+         * Visits a put.
          *
          * @param key the key, from position to limit
          * @param value the value, from position to limit
-         * @param options as given to {@link Batch#put(byte[], byte[], WriteOptions)}
+         * @param options the options passed to {@link Batch#put(byte[], byte[], WriteOptions)}
          */
         void put(ByteBuffer key, ByteBuffer value, WriteOptions options);
 
         /**
-         * A delete.
+         * Visits a delete.
          *
          * @param key the key, from position to limit
          */
         void delete(ByteBuffer key);
 
         /**
-         * A condition.
+         * Visits a condition.
          *
          * @param key the key, from position to limit
-         * @param expectedVersion the version it must have
+         * @param expectedVersion the version the key must have
          */
         void require(ByteBuffer key, long expectedVersion);
     }
@@ -97,43 +97,42 @@ public final class Batch {
      *
      * @param key the key, 1 to {@value Stave#MAX_KEY_LENGTH} bytes
      * @param value the value, 0 to {@value Stave#MAX_VALUE_LENGTH} bytes
-     * @param options what this put does differently: when its value expires. A time to live begins when the batch is
-     *     applied, for all of its puts at the same moment. The durability is that of the batch as a whole and is chosen
-     *     then
+     * @param options the expiry of this put. A time to live starts when the batch is applied, at the same instant for
+     *     all of its puts. Durability is chosen for the whole batch when it is applied
      * @return this batch
-     * @throws IllegalArgumentException if a length is out of range, if the batch would become too long, or if
-     *     {@code options} ask for a durability or to keep the expiry
+     * @throws IllegalArgumentException if a length is out of range, the batch would exceed its size limit, or
+     *     {@code options} set a durability or {@code keepExpiry}
      */
     public Batch put(byte[] key, byte[] value, WriteOptions options) {
-        byte[] present = Objects.requireNonNull(value, "a value is never null: delete removes a key");
+        byte[] present = Objects.requireNonNull(value, "value must not be null; use delete to remove a key");
         return put(ByteBuffer.wrap(key), ByteBuffer.wrap(present), options);
     }
 
-    /** Adds a put, as {@link #put(byte[], byte[], WriteOptions)}; the buffers are read from position to limit. */
+    /** Adds a put like {@link #put(byte[], byte[], WriteOptions)}, reading the buffers from position to limit. */
     public Batch put(ByteBuffer key, ByteBuffer value, WriteOptions options) {
         int valueLength = value.remaining();
         if (valueLength > Stave.MAX_VALUE_LENGTH) {
             throw new IllegalArgumentException(
-                    "a value has at most " + Stave.MAX_VALUE_LENGTH + " bytes, this one has " + valueLength);
+                    "value must be at most " + Stave.MAX_VALUE_LENGTH + " bytes, got " + valueLength);
         }
         if (options.durability() != null) {
-            throw new IllegalArgumentException("a batch has one durability for all its writes, to be chosen when it is "
-                    + "applied; these options ask for " + options.durability());
+            throw new IllegalArgumentException("durability is chosen for the whole batch when it is applied, "
+                    + "but the options of this put specify " + options.durability());
         }
         if (options.keepExpiry()) {
-            throw new IllegalArgumentException("a batch reads no expiry that it could keep: name the one of the entry, "
-                    + "and require its version");
+            throw new IllegalArgumentException(
+                    "keepExpiry is not supported in a batch; pass the entry's expiry " + "and require its version");
         }
         boolean expires = options.timeToLive() != null || options.expiry() != null;
-        long length = admit(key, valueLength + (expires ? EXPIRY : 0), "put");
-        int place = place(options);
-        ByteBuffer chunk = begin(2 * Integer.BYTES + key.remaining() + valueLength);
+        long length = checkFits(key, valueLength + (expires ? EXPIRY : 0), "put");
+        int place = indexOfOptions(options);
+        ByteBuffer chunk = chunkFor(2 * Integer.BYTES + key.remaining() + valueLength);
         int start = chunk.position();
         try {
-            head(chunk, PUT, key).putInt(valueLength).putInt(place);
+            putHeader(chunk, PUT, key).putInt(valueLength).putInt(place);
             chunk.put(key.duplicate()).put(value.duplicate());
         } catch (RuntimeException | Error e) {
-            // The value may be a view of a file that the disk cannot deliver.
+            // The value may be a view of a mapped file, so copying it can fail with a disk error.
             chunk.position(start);
             throw e;
         }
@@ -142,65 +141,65 @@ public final class Batch {
         return this;
     }
 
-    /** Adds a put: {@link #put(byte[], byte[], WriteOptions)} with {@link WriteOptions#defaults()}. */
+    /** Calls {@link #put(byte[], byte[], WriteOptions)} with {@link WriteOptions#defaults()}. */
     public Batch put(byte[] key, byte[] value) {
         return put(key, value, WriteOptions.defaults());
     }
 
-    /** Adds a put: {@link #put(ByteBuffer, ByteBuffer, WriteOptions)} with {@link WriteOptions#defaults()}. */
+    /** Calls {@link #put(ByteBuffer, ByteBuffer, WriteOptions)} with {@link WriteOptions#defaults()}. */
     public Batch put(ByteBuffer key, ByteBuffer value) {
         return put(key, value, WriteOptions.defaults());
     }
 
     /**
-     * Adds a delete. Other than {@link Stave#delete(byte[])} it is written, and has a version, even if the key is
+     * Adds a delete. Unlike {@link Stave#delete(byte[])}, it is written and assigned a version even if the key is
      * absent.
      *
      * @param key the key, 1 to {@value Stave#MAX_KEY_LENGTH} bytes
      * @return this batch
-     * @throws IllegalArgumentException if the length is out of range, or if the batch would become too long
+     * @throws IllegalArgumentException if the key length is out of range or the batch would exceed its size limit
      */
     public Batch delete(byte[] key) {
         return delete(ByteBuffer.wrap(key));
     }
 
-    /** Adds a delete, as {@link #delete(byte[])}; the buffer is read from position to limit. */
+    /** Adds a delete like {@link #delete(byte[])}, reading the buffer from position to limit. */
     public Batch delete(ByteBuffer key) {
-        long length = admit(key, 0, "delete");
-        head(begin(key.remaining()), DELETE, key).put(key.duplicate());
+        long length = checkFits(key, 0, "delete");
+        putHeader(chunkFor(key.remaining()), DELETE, key).put(key.duplicate());
         bytes += length;
         count++;
         return this;
     }
 
     /**
-     * Adds a condition: the batch is applied only if the key has this version at that moment, before any write of the
-     * batch. All conditions are judged at one moment; it does not matter where among the writes they stand. Other
-     * writes wait meanwhile: about a microsecond a condition, if the records are in memory.
+     * Adds a condition: the batch is applied only if the key has the given version. All conditions are evaluated
+     * atomically before any of the batch's writes, regardless of the order in which they were added. Evaluation blocks
+     * other writes for about a microsecond per condition when the records are in memory.
      *
      * @param key the key, 1 to {@value Stave#MAX_KEY_LENGTH} bytes
-     * @param expectedVersion the version, or {@link Stave#NO_VERSION} if the key must be absent
+     * @param expectedVersion the required version, or {@link Stave#NO_VERSION} if the key must be absent
      * @return this batch
-     * @throws IllegalArgumentException if the length is out of range, if the version is negative, or if the batch would
-     *     become too long
+     * @throws IllegalArgumentException if the key length is out of range, the version is negative, or the batch would
+     *     exceed its size limit
      */
     public Batch require(byte[] key, long expectedVersion) {
         return require(ByteBuffer.wrap(key), expectedVersion);
     }
 
     /**
-     * Adds a condition, as {@link #require(byte[], long)}.
+     * Adds a condition like {@link #require(byte[], long)}.
      *
      * @param key the key, from position to limit
-     * @param expectedVersion the version, or {@link Stave#NO_VERSION} if the key must be absent
+     * @param expectedVersion the required version, or {@link Stave#NO_VERSION} if the key must be absent
      * @return this batch
      */
     public Batch require(ByteBuffer key, long expectedVersion) {
         if (expectedVersion < Stave.NO_VERSION) {
-            throw new IllegalArgumentException("a version is never negative: " + expectedVersion);
+            throw new IllegalArgumentException("version must not be negative: " + expectedVersion);
         }
-        long length = admit(key, 0, "condition");
-        head(begin(Long.BYTES + key.remaining()), REQUIRE, key)
+        long length = checkFits(key, 0, "condition");
+        putHeader(chunkFor(Long.BYTES + key.remaining()), REQUIRE, key)
                 .putLong(expectedVersion)
                 .put(key.duplicate());
         bytes += length;
@@ -218,26 +217,23 @@ public final class Batch {
         return conditions;
     }
 
-    /**
-     * {@return the bytes of the records that applying this batch writes, and of its conditions, each as long as a
-     * delete}
-     */
+    /** {@return the size in bytes of the records this batch writes, counting each condition as a delete} */
     public long bytes() {
         return bytes;
     }
 
-    /** {@return whether there is neither a write nor a condition} */
+    /** {@return whether this batch has no writes and no conditions} */
     public boolean isEmpty() {
         return count == 0 && conditions == 0;
     }
 
     /**
-     * Takes everything out, so that the batch can be filled again. Up to 4 MiB of the heap stay with it for that.
+     * Empties this batch for reuse, retaining up to 4 MiB of buffers.
      *
      * @return this batch
      */
     public Batch clear() {
-        chunks.removeIf(chunk -> chunk.capacity() > LARGEST_CHUNK);
+        chunks.removeIf(chunk -> chunk.capacity() > MAX_CHUNK_SIZE);
         if (chunks.size() > KEPT_CHUNKS) {
             chunks.subList(0, chunks.size() - KEPT_CHUNKS).clear();
         }
@@ -251,9 +247,9 @@ public final class Batch {
     }
 
     /**
-     * Shows everything in the order it was added.
+     * Visits all writes and conditions in the order they were added.
      *
-     * @param visitor called once for each write and condition, on this thread; it must not change the batch
+     * @param visitor called on this thread, once per write or condition; must not modify the batch
      */
     public void forEach(Visitor visitor) {
         for (ByteBuffer chunk : chunks) {
@@ -283,22 +279,21 @@ public final class Batch {
         return entries.slice(at, length);
     }
 
-    /** Checks the lengths before anything is added; returns what the batch becomes longer by. */
-    private long admit(ByteBuffer key, int more, String what) {
+    /** Validates the lengths before anything is added, and returns the size of the new entry. */
+    private long checkFits(ByteBuffer key, int more, String what) {
         int keyLength = key.remaining();
         if (keyLength < 1 || keyLength > Stave.MAX_KEY_LENGTH) {
-            throw new IllegalArgumentException(
-                    "a key has 1 to " + Stave.MAX_KEY_LENGTH + " bytes, this one has " + keyLength);
+            throw new IllegalArgumentException("key must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + keyLength);
         }
         long length = RECORD_HEADER + keyLength + (long) more;
         if (bytes + length > Stave.MAX_BATCH_BYTES) {
-            throw new IllegalArgumentException("a batch has at most " + Stave.MAX_BATCH_BYTES + " bytes, this one has "
-                    + bytes + ", and a " + what + " of " + length + " more does not fit");
+            throw new IllegalArgumentException("batch would exceed " + Stave.MAX_BATCH_BYTES + " bytes: it holds "
+                    + bytes + " and the " + what + " adds " + length);
         }
         return length;
     }
 
-    private int place(WriteOptions how) {
+    private int indexOfOptions(WriteOptions how) {
         int last = options.size() - 1;
         if (last < 0 || !options.get(last).equals(how)) {
             options.add(how);
@@ -307,10 +302,8 @@ public final class Batch {
         return last;
     }
 
-    /**
-     * Returns the chunk that the next entry goes into, whole: another one if the one being filled has no space for it.
-     */
-    private ByteBuffer begin(int length) {
+    /** Returns a chunk with room for the whole entry, allocating one if necessary. */
+    private ByteBuffer chunkFor(int length) {
         int needed = KIND_AND_KEY_LENGTH + length;
         for (; filling < chunks.size(); filling++) {
             ByteBuffer chunk = chunks.get(filling);
@@ -319,14 +312,14 @@ public final class Batch {
             }
         }
         int longer = filling == 0
-                ? FIRST_CHUNK
-                : Math.min(2 * chunks.get(filling - 1).capacity(), LARGEST_CHUNK);
+                ? INITIAL_CHUNK_SIZE
+                : Math.min(2 * chunks.get(filling - 1).capacity(), MAX_CHUNK_SIZE);
         ByteBuffer chunk = ByteBuffer.allocate(needed > longer / 2 ? needed : longer);
         chunks.add(chunk);
         return chunk;
     }
 
-    private static ByteBuffer head(ByteBuffer chunk, byte kind, ByteBuffer key) {
+    private static ByteBuffer putHeader(ByteBuffer chunk, byte kind, ByteBuffer key) {
         return chunk.put(kind).putShort((short) key.remaining());
     }
 

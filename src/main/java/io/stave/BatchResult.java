@@ -3,24 +3,24 @@ package io.stave;
 import java.util.Objects;
 
 /**
- * What became of a {@link Batch}.
+ * The outcome of applying a {@link Batch}.
  *
- * @param applied whether all conditions held; if so all writes were applied, else none was
- * @param failedCondition which condition did not hold, the first one if there were several: its place among the
- *     conditions in the order they were added, from 0. {@link #NONE} if the batch was applied
- * @param firstVersion the version of the first write, {@link Stave#NO_VERSION} if nothing was written
- * @param count how many writes were applied; their versions follow each other without a gap
+ * @param applied whether all conditions held. If so, every write was applied; otherwise none was
+ * @param failedCondition zero-based index of the first condition that failed, in the order the conditions were added,
+ *     or {@link #NONE} if the batch was applied
+ * @param firstVersion the version of the first write, or {@link Stave#NO_VERSION} if nothing was written
+ * @param count the number of writes applied; their versions are consecutive
  * @since 0.1
  */
 public record BatchResult(boolean applied, int failedCondition, long firstVersion, int count) {
-    /** The failed condition of a batch of which all conditions held: -1. */
+    /** The value of {@link #failedCondition()} when all conditions held: -1. */
     public static final int NONE = -1;
 
     /**
      * Returns the version of one write.
      *
-     * @param write its place among the puts and deletes in the order they were added, from 0
-     * @return its version
+     * @param write zero-based index of the put or delete, in the order the writes were added
+     * @return the version of that write
      * @throws IndexOutOfBoundsException if {@code write} is negative or not less than {@link #count()}
      */
     public long version(int write) {

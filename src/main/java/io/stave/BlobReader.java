@@ -10,32 +10,29 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value that is read piece by piece: a channel with a position, and a stream over it. From
- * {@link StaveReader#openReader(byte[])}.
+ * Streaming, seekable access to a value, obtained from {@link StaveReader#openReader(byte[])}.
  *
- * <p>It goes on reading the value it was opened on, whatever becomes of the key meanwhile: the space of a value that is
- * replaced or deleted comes back when its last reader is closed. So it must be closed. It may be read after the store
- * was closed.
+ * <p>A reader keeps reading the value it was opened on, even if the key is overwritten or deleted or the store is
+ * closed. The space of a replaced value is reclaimed only when its last reader is closed, so always close a reader.
  *
- * <p>What is read through {@link #read} or {@link #stream()} is verified: a whole chunk is read and checked when its
- * first byte is asked for, and kept until another one is. {@link #transferTo} checks nothing and copies nothing through
- * the heap.
+ * <p>{@link #read} and {@link #stream()} verify checksums: the first access to a chunk reads and verifies all of it,
+ * and the chunk stays buffered until another is needed. {@link #transferTo} skips verification and bypasses the heap.
  *
- * <p>Not thread-safe. Its methods throw {@link IllegalStateException} when it is closed.
+ * <p>Not thread-safe. Methods throw {@link IllegalStateException} once the reader is closed.
  *
  * @since 0.1
  */
 public interface BlobReader extends SeekableByteChannel {
 
-    /** {@return the version of the write that put the value there} */
+    /** {@return the version of the write that stored the value} */
     long version();
 
-    /** {@return from when on the key is absent; null if the value never expires} */
+    /** {@return the instant at which the value expires, or null if it never does} */
     @Nullable
     Instant expiry();
 
     /**
-     * {@return whether the value lies in a file of its own, so that only what is read of it passes through memory}
+     * {@return whether the value is stored in a blob file, in which case only the chunks being read are loaded}
      *
      * @since 0.2
      */
@@ -47,48 +44,49 @@ public interface BlobReader extends SeekableByteChannel {
     @Override
     long size();
 
-    /** {@return where the next byte is read, in bytes from the start of the value} */
+    /** {@return the offset within the value of the next byte to read} */
     @Override
     long position();
 
     /**
-     * Sets where the next byte is read.
+     * Sets the offset of the next byte to read.
      *
-     * @param newPosition in bytes from the start of the value; it may lie beyond the end
-     * @return this
-     * @throws IllegalArgumentException if it is negative
+     * @param newPosition offset from the start of the value; may be past the end
+     * @return this reader
+     * @throws IllegalArgumentException if the position is negative
      */
     @Override
     BlobReader position(long newPosition);
 
     /**
-     * Reads until the buffer is full or the value ends, and moves the position on.
+     * Reads until the buffer is full or the value ends, and advances the position.
      *
-     * @param target where the bytes go
-     * @return the number of bytes read; -1 at or beyond the end
-     * @throws CorruptionException if a chunk does not verify; the position is at its beginning then, or where it was if
-     *     that is behind it
-     * @throws StoreIOException if the file system cannot deliver the bytes
+     * @param target the buffer to fill
+     * @return the number of bytes read, or -1 at or past the end
+     * @throws CorruptionException if a chunk fails verification. The position is left at the start of that chunk, or
+     *     unchanged if it was already inside it
+     * @throws StoreIOException if the file cannot be read
      */
     @Override
     int read(ByteBuffer target);
 
     /**
-     * Hands bytes of the value to a channel as they lie in the file, without looking at their checksums: the operating
-     * system does it where it can, so that they need not pass through the heap. Does not use the position.
+     * Transfers part of the value to a channel without verifying checksums. Where the operating system supports it, the
+     * bytes do not pass through the heap. The reader's position is not used.
      *
-     * @param from the first byte, from the start of the value
-     * @param count how many at most
-     * @param target where they go
-     * @return how many went: fewer at the end of the value, or if the channel does not block and takes no more
-     * @throws IllegalArgumentException if either is negative
-     * @throws IOException if reading or writing fails; an interrupt does what it does to such a channel
+     * @param from offset of the first byte within the value
+     * @param count the maximum number of bytes to transfer
+     * @param target the destination channel
+     * @return the number of bytes transferred; less than {@code count} at the end of the value, or if a non-blocking
+     *     channel accepts no more
+     * @throws IllegalArgumentException if {@code from} or {@code count} is negative
+     * @throws IOException if reading or writing fails. An interrupt has its usual effect on the target channel
      */
     long transferTo(long from, long count, WritableByteChannel target) throws IOException;
 
     /**
-     * {@return a stream that reads from the position on and moves it; closing either closes both} Its methods throw as
-     * {@link #read} does.
+     * {@return a stream that shares this reader's position; closing either closes both} Its methods throw the same
+     * exceptions as {@link #read}.
      */
     InputStream stream();
 
@@ -108,7 +106,7 @@ public interface BlobReader extends SeekableByteChannel {
     @Override
     BlobReader truncate(long size);
 
-    /** Closes the file. Closing again does nothing. */
+    /** Closes the underlying file. Idempotent. */
     @Override
     void close();
 }

@@ -4,75 +4,77 @@ import java.nio.ByteBuffer;
 import java.util.SortedSet;
 
 /**
- * A value that arrives in chunks, in any order, over any time: what has arrived survives a crash. From
- * {@link Stave#beginUpload(byte[])}, and after a crash or a restart from {@link Stave#resumeUpload(long)}.
+ * A resumable upload of one value. Chunks may arrive in any order and at any pace, and every chunk written survives a
+ * crash. Start an upload with {@link Stave#beginUpload(byte[])}, and continue it after a crash or restart with
+ * {@link Stave#resumeUpload(long)}.
  *
- * <p>All chunks but the last have {@link #chunkLength()} bytes. One that was sent before may be sent again: the same
- * bytes cost nothing, others replace it.
+ * <p>Every chunk but the last is {@link #chunkLength()} bytes long. A chunk may be resent: identical bytes are not
+ * written again, and different bytes replace it.
  *
- * <p>Thread-safe; chunks are written one at a time. After the end {@link #chunks()}, {@link #write} and the commits
- * throw {@link IllegalStateException}, and {@link #abort()} and {@link #close()} do nothing.
+ * <p>Thread-safe; chunks are written one at a time. Once the upload has ended, {@link #chunks()}, {@link #write} and
+ * the commit methods throw {@link IllegalStateException}, while {@link #abort()} and {@link #close()} do nothing.
  *
  * @since 0.1
  */
 public interface BlobUpload extends AutoCloseable {
 
-    /** {@return by which the upload is known, also after a crash} */
+    /** {@return the id of this upload, which remains valid after a crash} */
     long id();
 
-    /** {@return a copy of the key whose value it is to be} */
+    /** {@return a copy of the key that the value will be stored under} */
     byte[] key();
 
-    /** {@return the bytes of every chunk but the last, as {@link Options#blobChunkLength()} was at the beginning} */
+    /** {@return the length of every chunk but the last: {@link Options#blobChunkLength()} when the upload began} */
     int chunkLength();
 
-    /** {@return the indexes of the chunks that have arrived, from 0} */
+    /** {@return the zero-based indexes of the chunks received so far} */
     SortedSet<Integer> chunks();
 
     /**
-     * Takes a chunk; when this returns it is on stable storage.
+     * Writes a chunk, which is durable when this method returns.
      *
-     * @param index of the chunk, from 0
-     * @param chunk its bytes, from position to limit, which stay where they are
-     * @throws IllegalArgumentException if it is empty or longer than {@link #chunkLength()}, or the index is negative
-     *     or beyond any possible value
-     * @throws StoreFullException if the disk is full; what has arrived stays
-     * @throws StoreIOException if writing fails; likewise
+     * @param index zero-based index of the chunk
+     * @param chunk the bytes from position to limit; the buffer is not modified
+     * @throws IllegalArgumentException if the chunk is empty or longer than {@link #chunkLength()}, or the index is
+     *     negative or too large for any value
+     * @throws StoreFullException if the disk is full; chunks already received are kept
+     * @throws StoreIOException if the write fails; chunks already received are kept
      * @throws StoreClosedException if the store is closed
-     * @throws StoreFailedException if the store has stopped
+     * @throws StoreFailedException if the store has stopped accepting writes
      */
     void write(int index, ByteBuffer chunk);
 
     /**
-     * Makes the chunks the value of the key, and ends the upload.
+     * Stores the chunks as the value of the key and ends the upload.
      *
      * @param options durability and expiry of the write
      * @return the version of the write
-     * @throws IllegalStateException if a chunk before the last one is missing or is too short; the upload goes on
-     * @throws StaveException as {@link Stave#put(byte[], byte[], WriteOptions)} does; the upload goes on unless the
-     *     store has stopped
+     * @throws IllegalStateException if any chunk but the last is missing or too short; the upload remains open
+     * @throws StaveException as for {@link Stave#put(byte[], byte[], WriteOptions)}; the upload remains open unless the
+     *     store has stopped accepting writes
      */
     long commit(WriteOptions options);
 
-    /** Makes the chunks the value of the key, with the store's options; see {@link #commit(WriteOptions)}. */
+    /** Calls {@link #commit(WriteOptions)} with the default options. */
     default long commit() {
         return commit(WriteOptions.defaults());
     }
 
     /**
-     * Makes the chunks the value of the key, if the key has the expected version then, and ends the upload.
+     * Stores the chunks as the value of the key and ends the upload, provided the key has the expected version.
      *
-     * @param expectedVersion the version; {@link Stave#NO_VERSION} if the key must be absent
+     * @param expectedVersion the required version, or {@link Stave#NO_VERSION} if the key must be absent
      * @param options durability and expiry of the write
-     * @return the version of the write, or {@link Stave#NO_VERSION} if the key had another one: then the upload goes on
-     * @throws StaveException as {@link #commit(WriteOptions)}
+     * @return the version of the write, or {@link Stave#NO_VERSION} if the version did not match, in which case the
+     *     upload remains open
+     * @throws StaveException as for {@link #commit(WriteOptions)}
      */
     long commitIf(long expectedVersion, WriteOptions options);
 
-    /** Ends the upload and gives up what has arrived. */
+    /** Ends the upload and discards the chunks received. */
     void abort();
 
-    /** Lets go of the upload, which can be resumed. Closing again, or after the end, does nothing. */
+    /** Releases this handle, leaving the upload resumable. Does nothing if it is already closed or has ended. */
     @Override
     void close();
 }

@@ -5,17 +5,17 @@ import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 
 /**
- * A value that is written piece by piece, and becomes the value of its key at the {@link #commit()}. From
+ * Streams a value into the store, to be published atomically by {@link #commit()}. Obtained from
  * {@link Stave#openWriter(byte[], WriteOptions)}.
  *
- * <p>Before the commit nothing is to be seen of it, by anybody; a crash, {@link #abort()}, or a {@link #close()}
- * without a commit leaves the value that the key had. At the commit the bytes are forced, then one record is written
- * that refers to them, and forced as well: a large value survives power loss whatever durability was asked for.
+ * <p>Nothing is visible before the commit: after a crash, {@link #abort()}, or {@link #close()} without a commit, the
+ * key keeps its previous value. Committing a blob fsyncs its file, then appends and fsyncs a record that refers to it,
+ * so a blob survives power loss regardless of the requested durability.
  *
- * <p>A value of at most {@link Options#blobThreshold()} bytes is kept in memory until the commit and goes the way of
- * every put. Of a longer one at most one chunk is in memory at a time, from where it is clear that it is one.
+ * <p>A value of up to {@link Options#blobThreshold()} bytes is buffered until the commit and written as an ordinary
+ * put. Once a value is known to be longer, at most one chunk is held in memory.
  *
- * <p>Not thread-safe. After the end, by whatever call, all methods but {@link #abort()} and {@link #close()} throw
+ * <p>Not thread-safe. After a commit, abort or close, all methods except {@link #abort()} and {@link #close()} throw
  * {@link IllegalStateException}.
  *
  * @since 0.1
@@ -23,61 +23,61 @@ import java.nio.channels.WritableByteChannel;
 public interface BlobWriter extends WritableByteChannel {
 
     /**
-     * Says how long the value is going to be. Without space for it on the disk this fails now and not when the disk is
-     * full; and only a value of exactly that length can be committed.
+     * Declares the final length of the value. This fails fast if the disk lacks the space, and only a value of exactly
+     * this length can then be committed.
      *
-     * @param length in bytes, counted from the start of the value
-     * @return this
-     * @throws IllegalArgumentException if that is less than was written already
-     * @throws StoreFullException if there is not so much space
+     * @param length the total length in bytes
+     * @return this writer
+     * @throws IllegalArgumentException if more than {@code length} bytes have already been written
+     * @throws StoreFullException if there is not enough disk space
      */
     BlobWriter expect(long length);
 
     /**
      * Appends bytes to the value.
      *
-     * @param source its remaining bytes; its position is at its limit afterwards
-     * @return how many they were
-     * @throws StoreFullException if the disk is full; the writer can only be aborted then
-     * @throws StoreIOException if writing fails; likewise
+     * @param source the bytes to append; its position is advanced to its limit
+     * @return the number of bytes appended
+     * @throws StoreFullException if the disk is full; the writer can then only be aborted
+     * @throws StoreIOException if the write fails; the writer can then only be aborted
      * @throws StoreClosedException if the store is closed
-     * @throws StoreFailedException if the store has stopped
+     * @throws StoreFailedException if the store has stopped accepting writes
      */
     @Override
     int write(ByteBuffer source);
 
     /**
-     * {@return a stream that appends to the value and throws as {@link #write} does} Flushing it does nothing; closing
-     * it closes this.
+     * {@return a stream that appends to the value} It throws the same exceptions as {@link #write}. Flushing it has no
+     * effect, and closing it closes this writer.
      */
     OutputStream stream();
 
-    /** {@return the bytes written so far} */
+    /** {@return the number of bytes written so far} */
     long length();
 
     /**
-     * Makes what was written the value of the key, whether it had one or not.
+     * Stores the bytes written as the value of the key, replacing any existing value.
      *
      * @return the version of the write
-     * @throws IllegalStateException if another length was {@linkplain #expect expected}; the writer goes on
-     * @throws StaveException as {@link Stave#put(byte[], byte[], WriteOptions)} and {@link #write} do
+     * @throws IllegalStateException if a different length was {@linkplain #expect declared}; the writer remains open
+     * @throws StaveException as for {@link Stave#put(byte[], byte[], WriteOptions)} and {@link #write}
      */
     long commit();
 
     /**
-     * Makes what was written the value of the key, if the key has the expected version then.
+     * Stores the bytes written as the value of the key, provided the key has the expected version.
      *
-     * @param expectedVersion the version; {@link Stave#NO_VERSION} if the key must be absent
-     * @return the version of the write, or {@link Stave#NO_VERSION} if the key had another one: then what was written
-     *     is given up
-     * @throws StaveException as {@link #commit()}
+     * @param expectedVersion the required version, or {@link Stave#NO_VERSION} if the key must be absent
+     * @return the version of the write, or {@link Stave#NO_VERSION} if the version did not match, in which case the
+     *     bytes are discarded
+     * @throws StaveException as for {@link #commit()}
      */
     long commitIf(long expectedVersion);
 
-    /** Gives up what was written, unless it was committed. */
+    /** Discards the bytes written. Does nothing after a commit. */
     void abort();
 
-    /** Ends the writing: as {@link #abort()} if nothing was committed. */
+    /** Closes this writer, {@linkplain #abort() aborting} the value if it was not committed. */
     @Override
     void close();
 }

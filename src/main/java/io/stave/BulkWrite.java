@@ -1,12 +1,14 @@
 package io.stave;
 
 /**
- * The writes of one bulk method of a {@link TypedMap}. Where each would wait for an fsync, they share one in
- * {@link #close}, also if the method fails half-way. Not thread-safe.
+ * Collects the writes of one {@link TypedMap} bulk operation. If the store syncs every write, they share a single fsync
+ * in {@link #close}, even when the operation fails partway. Not thread-safe.
  */
 final class BulkWrite implements AutoCloseable {
 
-    /** Puts are collected up to this size. Longer values are written alone, because they may have to become blobs. */
+    /**
+     * Puts are batched up to this size. Longer values are written individually because they may have to become blobs.
+     */
     private static final int BATCH_BYTES = 64 * 1024;
 
     private static final WriteOptions UNSYNCED = WriteOptions.defaults().durability(Durability.OS);
@@ -23,7 +25,7 @@ final class BulkWrite implements AutoCloseable {
         this.options = defersSync ? UNSYNCED : WriteOptions.defaults();
     }
 
-    /** Sets a value, by {@link #close} at the latest. */
+    /** Queues a put, which is applied no later than {@link #close}. */
     void put(byte[] key, byte[] value) {
         if (puts.bytes() + value.length >= BATCH_BYTES) {
             flush();
@@ -35,22 +37,22 @@ final class BulkWrite implements AutoCloseable {
         }
     }
 
-    /** Replaces a value now, if it still has this version; returns whether it did. */
+    /** Replaces a value immediately if it still has this version, and returns whether it did. */
     boolean replace(byte[] key, long version, byte[] value) {
         return wrote(store.compareAndSet(key, version, value, options));
     }
 
-    /** Removes a key now. */
+    /** Deletes a key immediately. */
     void delete(byte[] key) {
         wrote(store.delete(key, options));
     }
 
-    /** Removes a key now, if it still has this version; returns whether it did. */
+    /** Deletes a key immediately if it still has this version, and returns whether it did. */
     boolean delete(byte[] key, long version) {
         return wrote(store.delete(key, version, options));
     }
 
-    /** Whether anything was written so far. */
+    /** Returns whether anything has been written so far. */
     boolean changed() {
         return changed;
     }

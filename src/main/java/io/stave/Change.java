@@ -5,7 +5,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was done last to a key, as {@link Changes} show it: a put or a delete. The arrays are the caller's own.
+ * A put or delete reported by {@link Changes}. The caller owns the arrays.
  *
  * @since 0.2
  */
@@ -17,13 +17,13 @@ public final class Change {
     private final @Nullable Instant expiry;
 
     /**
-     * Wraps what was done, without copying.
+     * Creates a change without copying the arrays.
      *
      * @param key the key
      * @param version the version of the write
-     * @param deleted whether the key is absent from then on
-     * @param value the value; null if the key was deleted, or values are not asked for
-     * @param expiry from when on the key is absent without another change, or null
+     * @param deleted whether the write removed the key
+     * @param value the value, or null if the key was deleted or values were not requested
+     * @param expiry the instant at which the value expires, or null if it never does
      */
     public Change(byte[] key, long version, boolean deleted, byte @Nullable [] value, @Nullable Instant expiry) {
         this.key = Objects.requireNonNull(key, "key");
@@ -43,25 +43,25 @@ public final class Change {
         return version;
     }
 
-    /** {@return whether the key was deleted, or had a value that has expired and is gone} */
+    /** {@return whether the key was deleted, or its value has expired and been discarded} */
     public boolean deleted() {
         return deleted;
     }
 
-    /** {@return the value; null if the key was deleted, or after {@link Changes#keysOnly()}} */
+    /** {@return the value, or null for a delete or with {@link Changes#keysOnly()}} */
     public byte @Nullable [] value() {
         return value;
     }
 
     /**
-     * {@return from when on the key is absent, which may be past; null if the value never expires} No other change says
-     * so when that time comes.
+     * {@return the instant at which the value expires, possibly in the past, or null if it never does} No further
+     * change is reported when it expires.
      */
     public @Nullable Instant expiry() {
         return expiry;
     }
 
-    /** {@return lengths and version; the contents are left out, for they may be secret or large} */
+    /** {@return the lengths and version, omitting the contents, which may be sensitive or large} */
     @Override
     public String toString() {
         return "Change[key=" + key.length + " bytes, version=" + version

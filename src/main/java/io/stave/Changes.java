@@ -4,8 +4,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of a store, from some version on and as they come: {@link StaveReader#changes(byte[])}. For caches that
- * drop what is out of date, and for indexes and copies elsewhere.
+ * The change feed of a store, obtained from {@link StaveReader#changes(byte[])}. A cursor replays the changes after a
+ * given version and then follows new ones. Use it to invalidate caches or to maintain external indexes and replicas.
  *
  * <pre>{@code
  * try (Changes.Cursor changes = store.changes(prefix).after(version)) {
@@ -18,109 +18,111 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p><b>What is shown.</b> The last change of each key after the version, in version order, and only what is durable.
- * Earlier changes of the same key may or may not be shown before it. A follower that starts from a {@link Snapshot} and
- * applies each change has the store as it was at {@link Cursor#version()}.
+ * <p><b>Delivery.</b> Only durable changes are delivered, in version order. The latest change to each key is always
+ * delivered; earlier changes to the same key may be skipped. A consumer that starts from a {@link Snapshot} and applies
+ * every change holds the state of the store at {@link Cursor#version()}.
  *
  * <p><b>Resuming.</b> Save {@link Cursor#token()} and pass it to {@link #resume}.
  *
- * <p><b>What may be missed.</b> Nothing, unless the follower is told. Merges keep deletes for a day once a cursor was
- * opened, as long as one is used each day: {@link Options#keepChanges(Duration)}. A follower that asks for what is gone
- * gets a {@link ChangesLostException}, and starts again from a snapshot.
+ * <p><b>Retention.</b> Changes are never lost silently. Opening a cursor turns on tombstone retention, which keeps
+ * deletes for one day and stays on while a cursor is used at least daily; see {@link Options#keepChanges(Duration)}. A
+ * consumer that falls further behind gets a {@link ChangesLostException} and must start over from a snapshot.
  *
- * <p><b>What it costs.</b> Writers pay nothing. Catching up takes time in proportion to the number of changes. On disk
- * each delete, and each value that expires, takes 20 bytes and the length of its key for a day.
+ * <p><b>Cost.</b> The feed adds no work for writers. Catching up takes time proportional to the number of changes. Each
+ * delete or expired value occupies 20 bytes plus its key on disk while it is retained.
  *
- * <p>Not meant to be implemented outside this library: releases add methods.
+ * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *
  * @since 0.2
  */
 public interface Changes {
 
     /**
-     * {@return what tells this store from all others, in hexadecimal digits} A store that was restored from a
-     * checkpoint of this one has another id. To be kept with a version, where that may meet another store.
+     * {@return the unique id of the store, in hexadecimal} A store restored from a checkpoint has a new id. Save the id
+     * with a version if that version could be presented to a different store.
      */
     String storeId();
 
-    /** {@return the same changes without values, which are then not read} */
+    /** {@return the same feed without values, which avoids reading them} */
     Changes keysOnly();
 
     /**
-     * {@return the same changes without deletes} For those who note deletes themselves. Any version will do then: none
-     * of these changes is ever lost but those of values that have expired, and merges keep nothing for the reader.
+     * {@return the same feed without deletes} Meant for consumers that track deletes themselves. It can start from any
+     * version and needs no tombstone retention; only puts whose values have expired can be missed.
      */
     Changes putsOnly();
 
-    /** {@return the lowest version but 0 that {@link #after} takes: no change behind it is missing} */
+    /** {@return the lowest version, other than 0, that {@link #after} accepts; no later change is missing} */
     long since();
 
     /**
-     * Begins behind a version: that of a snapshot, of {@link ReadOnlyStave#version()}, or where another cursor has come
-     * to. A version alone cannot detect that it is from another store, or that the directory was put back to an older
-     * copy: use {@link #resume} across restarts. Where writes are not forced, call {@link Stave#sync()} before the
-     * snapshot.
+     * Opens a cursor after a version, such as that of a snapshot, {@link ReadOnlyStave#version()} or another cursor. A
+     * bare version cannot reveal that it belongs to a different store, or that the directory was rolled back to an
+     * older copy, so use {@link #resume} across restarts. If writes are not synced, call {@link Stave#sync()} before
+     * taking the snapshot.
      *
-     * @param version the version; 0 for all there is, which always works for a reader that has nothing yet
-     * @return a cursor, which the caller closes
-     * @throws ChangesLostException if changes behind this version may be missing
+     * @param version the version to start after, or 0 for everything, which always works for a consumer with no prior
+     *     state
+     * @return a cursor, which the caller must close
+     * @throws ChangesLostException if changes after this version may be missing
      */
     Cursor after(long version);
 
     /**
-     * Continues after the last change that a cursor had returned, also in another process. Use the same prefix. A
-     * reader in another process that has not seen that change yet refreshes, and waits up to six seconds for it.
+     * Opens a cursor after the last change that an earlier cursor returned, possibly in another process. The prefix
+     * must be the same. A read-only store that has not seen that change yet refreshes itself and waits up to six
+     * seconds for it.
      *
-     * @param token from {@link Cursor#token()}
-     * @return a cursor, which the caller closes
-     * @throws ChangesLostException if changes may be missing, or the token is from another store or from another
-     *     history of this one, as when its directory was put back to an older copy
-     * @throws IllegalArgumentException if the text is not a token
+     * @param token a token from {@link Cursor#token()}
+     * @return a cursor, which the caller must close
+     * @throws ChangesLostException if changes may be missing, or the token belongs to another store or to a diverged
+     *     history of this one, for example after the directory was rolled back to an older copy
+     * @throws IllegalArgumentException if the token is malformed
      * @since 0.4
      */
     default Cursor resume(String token) {
-        throw new UnsupportedOperationException("these changes have no resume tokens");
+        throw new UnsupportedOperationException("this change feed does not support resume tokens");
     }
 
-    /** A position in the changes. For one thread at a time, except for {@link #close()}. */
+    /** A position in the change feed. Not thread-safe, except for {@link #close()}. */
     interface Cursor extends AutoCloseable {
 
         /**
-         * Returns the next change, and waits for it if need be.
+         * Returns the next change, waiting for one if necessary.
          *
-         * @param wait how long to wait; zero to return at once
-         * @return the change; null if there was none in time, or the thread was interrupted, which it then still is
-         * @throws ChangesLostException if this cursor has been left alone for so long that changes are missing
-         * @throws CorruptionException if a record is damaged; the next call goes on behind it. If it is not known where
-         *     that is, it throws again
-         * @throws ValueTooLargeException if a value does not fit into the heap. It has the
+         * @param wait the maximum time to wait; zero to return immediately
+         * @return the change, or null on timeout or interrupt, in which case the interrupt flag stays set
+         * @throws ChangesLostException if this cursor has fallen so far behind that changes are missing
+         * @throws CorruptionException if a record is corrupt. The next call continues after that record, or throws
+         *     again if its end cannot be determined
+         * @throws ValueTooLargeException if a value does not fit into the heap. The exception carries the
          *     {@linkplain ValueTooLargeException#change() change}, and the next call continues after it
-         * @throws IllegalStateException if the cursor is closed, also while this call waits
+         * @throws IllegalStateException if the cursor is closed before or during this call
          */
         @Nullable
         Change next(Duration wait);
 
         /**
-         * {@return the newest version at which the changes returned so far add up to a state of the store} It is never
-         * inside a batch, and it also advances if only keys without the prefix change. It advances whenever the cursor
-         * has caught up, and about every 16,384 changes before that. But merges erase intermediate states: once a
-         * cursor is in merged data, only {@link #token()} advances until it has caught up.
+         * {@return the latest version at which the changes returned so far form a consistent state of the store} It
+         * never falls inside a batch, and it advances even if only keys outside the prefix change. It advances whenever
+         * the cursor has caught up, and about every 16,384 changes before that. Merges erase intermediate states,
+         * however, so once a cursor reaches merged data only {@link #token()} advances until it has caught up.
          */
         long version();
 
         /**
-         * {@return opaque, URL-safe text to {@linkplain Changes#resume resume} after the last change returned} It
-         * advances with each change, also inside a batch, and identifies the store and its history.
+         * {@return an opaque, URL-safe token to {@linkplain Changes#resume resume} after the last change returned} It
+         * advances with every change, even inside a batch, and identifies the store and its history.
          *
          * @since 0.4
          */
         default String token() {
-            throw new UnsupportedOperationException("this cursor has no resume token");
+            throw new UnsupportedOperationException("this cursor does not support resume tokens");
         }
 
         /**
-         * Closes the cursor, from any thread. A waiting {@link #next} and later ones throw
-         * {@link IllegalStateException}. Closing again does nothing.
+         * Closes the cursor; may be called from any thread. Blocked and subsequent calls to {@link #next} throw
+         * {@link IllegalStateException}. Idempotent.
          */
         @Override
         void close();

@@ -1,9 +1,9 @@
 package io.stave;
 
 /**
- * Some changes after a version are no longer known: a merge has dropped deletes, or the version is from another store
- * or another history of this one. To recover, read the store in a {@link Snapshot}, and follow the changes after its
- * version.
+ * Thrown when changes after a version are no longer available: a merge has dropped tombstones, or the version belongs
+ * to another store or to a diverged history of this one. To recover, read the store through a {@link Snapshot} and
+ * follow the changes after its version.
  *
  * @since 0.2
  */
@@ -13,20 +13,20 @@ public final class ChangesLostException extends StaveException {
     private final long version;
 
     /**
-     * Says which.
+     * Creates the exception.
      *
-     * @param version the version behind which changes were asked for
-     * @param why what became of them
+     * @param version the version after which changes were requested
+     * @param why the reason they are unavailable
      */
     public ChangesLostException(long version, String why) {
         super(
                 "Changes after version " + version + " may be missing: " + why
-                        + ". Read the store again in a snapshot, and continue after its version.",
+                        + ". Read the store again from a snapshot and continue after its version.",
                 null);
         this.version = version;
     }
 
-    /** {@return the version behind which changes were asked for} */
+    /** {@return the version after which changes were requested} */
     public long version() {
         return version;
     }

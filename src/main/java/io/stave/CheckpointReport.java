@@ -5,20 +5,20 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * What a {@linkplain Stave#checkpoint checkpoint} holds and what it took to make it; also what a
- * {@linkplain Stave#restore restore} did.
+ * The result of a {@linkplain Stave#checkpoint checkpoint} or a {@linkplain Stave#restore restore}.
  *
- * @param directory where it was written
- * @param version no write with a larger version is in it; every write with this or a smaller one counts
- * @param segments how many segments it has
- * @param blobs how many blobs
- * @param bytes the bytes of both, hints not counted
- * @param kept how many of these files were there already, from an earlier checkpoint in the same directory
- * @param linked how many share their file with the store, so that they take no space of their own until a merge of the
- *     store replaces them
- * @param copied how many were copied, because the two directories cannot share files, or because it was a restore
- * @param bytesCopied the bytes of those
- * @param duration time from the call to its return
+ * @param directory the destination directory
+ * @param version the checkpoint reflects every write up to this version and none after it
+ * @param segments the number of segments
+ * @param blobs the number of blobs
+ * @param bytes the total size of the segments and blobs, excluding hints
+ * @param kept the number of those files already present from an earlier checkpoint in the same directory
+ * @param linked the number of files hard-linked to the store's; they take no extra space until a merge replaces the
+ *     originals
+ * @param copied the number of files copied, either because the directories cannot share files or because this was a
+ *     restore
+ * @param bytesCopied the total size of the copied files
+ * @param duration the elapsed time of the call
  * @since 0.1
  */
 public record CheckpointReport(
@@ -33,7 +33,7 @@ public record CheckpointReport(
         long bytesCopied,
         Duration duration) {
 
-    /** Checks that nothing is missing. */
+    /** Rejects null components. */
     public CheckpointReport {
         Objects.requireNonNull(directory, "directory");
         Objects.requireNonNull(duration, "duration");

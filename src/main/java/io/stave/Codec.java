@@ -5,64 +5,66 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 
 /**
- * Turns keys or values into bytes and back, for {@link Stave#typed} and {@link KeySpace#typed}.
+ * Converts keys or values to and from bytes, for {@link Stave#typed} and {@link KeySpace#typed}.
  *
  * <pre>{@code
  * Codec<User> users = Codec.of(mapper::writeValueAsBytes, bytes -> mapper.readValue(bytes, User.class));
  * }</pre>
  *
- * <p>Those that are offered here keep the order: of two numbers the smaller one has the smaller bytes, as
- * {@link StaveReader#range} compares them. They throw {@link NullPointerException} for null.
+ * <p>The built-in codecs are order-preserving: a smaller number encodes to bytes that sort first in
+ * {@link StaveReader#range}. They throw {@link NullPointerException} for null.
  *
- * <p>May be implemented by users, and is then called by any number of threads at a time. For keys, what is equal must
- * have the same bytes, and what is not equal must have others.
+ * <p>Custom implementations must be thread-safe. A key codec must encode two keys to the same bytes if and only if they
+ * are equal.
  *
- * @param <T> what it turns into bytes
+ * @param <T> the type to encode
  * @since 0.2
  */
 public interface Codec<T> {
 
-    /** Text in UTF-8, in the order of the code points. Refuses what UTF-8 cannot hold: half a surrogate pair. */
+    /** Strings as UTF-8, ordered by code point. Rejects unpaired surrogates, which UTF-8 cannot represent. */
     Codec<String> STRING = Codecs.STRING;
 
-    /** Numbers in 4 bytes, big-endian with the sign bit flipped, so that negative ones come first. */
+    /** Integers as 4 bytes, big-endian with the sign bit flipped so that negative numbers sort first. */
     Codec<Integer> INTEGER = Codecs.INTEGER;
 
-    /** Numbers in 8 bytes, likewise. {@link Stave#increment(byte[], long)} counts in this form. */
+    /**
+     * Longs as 8 bytes, big-endian with the sign bit flipped. {@link Stave#increment(byte[], long)} uses this encoding.
+     */
     Codec<Long> LONG = Codecs.LONG;
 
-    /** Numbers in 8 bytes, in the order of {@link Double#compare}. */
+    /** Doubles as 8 bytes, ordered like {@link Double#compare}. */
     Codec<Double> DOUBLE = Codecs.DOUBLE;
 
-    /** Identifiers in 16 bytes, in the order of their text form. */
+    /** UUIDs as 16 bytes, ordered like their string representation. */
     Codec<java.util.UUID> UUID = Codecs.UUID;
 
-    /** Bytes as they are, without a copy. Arrays are no good as keys of a map, for equal ones are not the same. */
+    /** Byte arrays, passed through without copying. Arrays compare by identity, so they make poor map keys. */
     Codec<byte[]> BYTES = Codecs.BYTES;
 
     /**
-     * {@return the bytes, in an array that nobody changes any more}
+     * {@return the encoded bytes, in an array that must not be modified afterwards}
      *
-     * @param value what to turn into bytes; never null
-     * @throws IllegalArgumentException if it has no such form
+     * @param value the object to encode; never null
+     * @throws IllegalArgumentException if the object cannot be encoded
      */
     byte[] encode(T value);
 
     /**
-     * {@return what {@link #encode} was given; never null}
+     * {@return the object that was passed to {@link #encode}; never null}
      *
-     * @param bytes what {@code encode} returned, in an array of the callee's own
-     * @throws IllegalArgumentException if {@code encode} never returns such bytes
+     * @param bytes the result of {@code encode}, in an array that the codec may keep
+     * @throws IllegalArgumentException if the bytes are not a valid encoding
      */
     T decode(byte[] bytes);
 
     /**
-     * Makes a codec of two functions, such as a library for JSON has.
+     * Creates a codec from a pair of functions, such as those of a JSON library.
      *
-     * @param encode as {@link #encode}
-     * @param decode as {@link #decode}
-     * @param <T> what it turns into bytes
-     * @return the codec, which throws an {@link UncheckedIOException} where a function throws an {@link IOException}
+     * @param encode implements {@link #encode}
+     * @param decode implements {@link #decode}
+     * @param <T> the type to encode
+     * @return a codec that wraps any {@link IOException} from the functions in an {@link UncheckedIOException}
      */
     static <T> Codec<T> of(Conversion<? super T, byte[]> encode, Conversion<byte[], ? extends T> decode) {
         Objects.requireNonNull(encode, "encode");
@@ -89,19 +91,19 @@ public interface Codec<T> {
     }
 
     /**
-     * One direction of {@link Codec#of}.
+     * An encoding or decoding function for {@link Codec#of}.
      *
-     * @param <F> what it is given
-     * @param <R> what it returns
+     * @param <F> the input type
+     * @param <R> the result type
      * @since 0.2
      */
     @FunctionalInterface
     interface Conversion<F, R> {
         /**
-         * {@return the other form}
+         * {@return the converted object}
          *
-         * @param from what to convert; never null
-         * @throws IOException if that is not possible
+         * @param from the object to convert; never null
+         * @throws IOException if the conversion fails
          */
         R convert(F from) throws IOException;
     }

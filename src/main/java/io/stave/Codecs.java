@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
-/** The codecs that {@link Codec} offers. */
+/** Implementations of the built-in {@link Codec}s. */
 final class Codecs {
 
     static final Codec<String> STRING = new Text();
@@ -29,8 +29,8 @@ final class Codecs {
     static final Codec<Double> DOUBLE = new Fixed<>(
             "a double",
             Double.BYTES,
-            (bytes, value) -> bytes.putLong(turnNegative(Double.doubleToLongBits(value)) ^ Long.MIN_VALUE),
-            bytes -> Double.longBitsToDouble(turnNegative(bytes.getLong() ^ Long.MIN_VALUE)));
+            (bytes, value) -> bytes.putLong(flipIfNegative(Double.doubleToLongBits(value)) ^ Long.MIN_VALUE),
+            bytes -> Double.longBitsToDouble(flipIfNegative(bytes.getLong() ^ Long.MIN_VALUE)));
 
     static final Codec<java.util.UUID> UUID = new Fixed<>(
             "a UUID",
@@ -53,22 +53,24 @@ final class Codecs {
     private Codecs() {}
 
     /**
-     * Refuses null on either side of a codec. One for JSON takes it for a value like others, but to a store it means
-     * that the key is absent, or is to be removed.
+     * Wraps a codec to reject null in both directions. A JSON codec treats null as an ordinary value, but to the store
+     * it means that the key is absent or should be removed.
      */
     static <T> Codec<T> withoutNull(Codec<T> codec) {
         return new WithoutNull<>(codec);
     }
 
     /**
-     * Turns the order of negative numbers round: a double has its sign apart, so the larger bits are the smaller
+     * Reverses the order of negative doubles. They are stored as sign and magnitude, so larger bits mean a smaller
      * number.
      */
-    private static long turnNegative(long bits) {
+    private static long flipIfNegative(long bits) {
         return bits ^ (bits >> (Long.SIZE - 1) & Long.MAX_VALUE);
     }
 
-    /** Unlike the methods of {@link String} it never puts a question mark where something else was. */
+    /**
+     * Strict UTF-8: unlike {@link String}, it fails on malformed input instead of substituting a replacement character.
+     */
     private static final class Text implements Codec<String> {
         @Override
         public byte[] encode(String value) {
@@ -78,7 +80,7 @@ final class Codecs {
                 bytes.get(exact);
                 return exact;
             } catch (CharacterCodingException e) {
-                throw new IllegalArgumentException("text with half a surrogate pair has no form in UTF-8", e);
+                throw new IllegalArgumentException("text with an unpaired surrogate cannot be encoded as UTF-8", e);
             }
         }
 
@@ -88,7 +90,8 @@ final class Codecs {
                 return UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
             } catch (CharacterCodingException e) {
                 throw new IllegalArgumentException(
-                        "these " + bytes.length + " bytes are no text in UTF-8: was it written with another codec?", e);
+                        "these " + bytes.length + " bytes are not valid UTF-8; were they written with another codec?",
+                        e);
             }
         }
     }
@@ -96,17 +99,17 @@ final class Codecs {
     private record WithoutNull<T>(Codec<T> codec) implements Codec<T> {
         @Override
         public byte[] encode(T value) {
-            Objects.requireNonNull(value, "keys and values are never null: to have none, remove the key");
-            return Objects.requireNonNull(codec.encode(value), "the codec returned null in place of bytes");
+            Objects.requireNonNull(value, "keys and values must not be null; remove the key instead");
+            return Objects.requireNonNull(codec.encode(value), "the codec returned null instead of bytes");
         }
 
         @Override
         public T decode(byte[] bytes) {
-            return Objects.requireNonNull(codec.decode(bytes), "the codec made null of the bytes in the store");
+            return Objects.requireNonNull(codec.decode(bytes), "the codec decoded the stored bytes to null");
         }
     }
 
-    /** What always has the same length. */
+    /** A codec with a fixed-length encoding. */
     private record Fixed<T>(String what, int length, BiConsumer<ByteBuffer, T> put, Function<ByteBuffer, T> get)
             implements Codec<T> {
         @Override
@@ -119,8 +122,8 @@ final class Codecs {
         @Override
         public T decode(byte[] bytes) {
             if (bytes.length != length) {
-                throw new IllegalArgumentException(what + " has " + length + " bytes, and here are " + bytes.length
-                        + ": was it written with another codec?");
+                throw new IllegalArgumentException("expected " + length + " bytes for " + what + ", got " + bytes.length
+                        + "; was it written with another codec?");
             }
             return get.apply(ByteBuffer.wrap(bytes));
         }

@@ -4,11 +4,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes on disk are not what was written: a file that was known to be durable does not verify.
+ * Thrown when data that was known to be durable fails verification.
  *
- * <p>From a read it concerns that key only: other keys, and writes, go on. From {@link Stave#open(java.nio.file.Path)}
- * it means that opening for writing could lose acknowledged data, so nothing was changed. A torn tail, the normal trace
- * of a crash, is not corruption: it is cut off and listed in {@link RecoveryReport#cuts()}.
+ * <p>Thrown by a read, it affects only that key: other reads and all writes continue. Thrown by
+ * {@link Stave#open(java.nio.file.Path)}, it means that opening for writing could lose acknowledged data, so nothing
+ * was changed. A torn tail is the normal result of a crash, not corruption: it is truncated and listed in
+ * {@link RecoveryReport#cuts()}.
  *
  * @since 0.1
  */
@@ -24,38 +25,38 @@ public final class CorruptionException extends StaveException {
     private final String actual;
 
     /**
-     * Describes the damage.
+     * Creates the exception.
      *
-     * @param file name of the damaged file, in the store's directory
-     * @param offset of the first byte of what does not verify, in bytes from the start of the file
-     * @param expected what should be there
-     * @param actual what is there
-     * @param advice what the user can do, as a sentence
+     * @param file name of the corrupt file within the store's directory
+     * @param offset byte offset in the file at which the corrupt data starts
+     * @param expected a description of what should be there
+     * @param actual a description of what was found
+     * @param advice a sentence telling the user what to do
      */
     public CorruptionException(String file, long offset, String expected, String actual, String advice) {
         this(file, offset, expected, actual, advice, null);
     }
 
     /**
-     * Describes the damage, with general advice.
+     * Creates the exception with generic advice.
      *
-     * @param file name of the damaged file, in the store's directory
-     * @param offset of the first byte of what does not verify, in bytes from the start of the file
-     * @param expected what should be there
-     * @param actual what is there
+     * @param file name of the corrupt file within the store's directory
+     * @param offset byte offset in the file at which the corrupt data starts
+     * @param expected a description of what should be there
+     * @param actual a description of what was found
      */
     public CorruptionException(String file, long offset, String expected, String actual) {
         this(file, offset, expected, actual, DEFAULT_ADVICE, null);
     }
 
     /**
-     * Describes the damage, and what led to its discovery.
+     * Creates the exception with a cause.
      *
-     * @param file name of the damaged file, in the store's directory
-     * @param offset of the first byte of what does not verify, in bytes from the start of the file
-     * @param expected what should be there
-     * @param actual what is there
-     * @param advice what the user can do, as a sentence
+     * @param file name of the corrupt file within the store's directory
+     * @param offset byte offset in the file at which the corrupt data starts
+     * @param expected a description of what should be there
+     * @param actual a description of what was found
+     * @param advice a sentence telling the user what to do
      * @param cause the underlying failure, or null
      */
     public CorruptionException(
@@ -70,22 +71,22 @@ public final class CorruptionException extends StaveException {
         this.actual = Objects.requireNonNull(actual, "actual");
     }
 
-    /** {@return the name of the damaged file, in the store's directory} */
+    /** {@return the name of the corrupt file within the store's directory} */
     public String file() {
         return file;
     }
 
-    /** {@return where the damaged part starts, in bytes from the start of the file} */
+    /** {@return the byte offset in the file at which the corrupt data starts} */
     public long offset() {
         return offset;
     }
 
-    /** {@return what should be there, in words} */
+    /** {@return a description of what should be there} */
     public String expected() {
         return expected;
     }
 
-    /** {@return what is there, in words} */
+    /** {@return a description of what was found} */
     public String actual() {
         return actual;
     }

@@ -3,31 +3,31 @@ package io.stave;
 import java.util.Objects;
 
 /**
- * What space is left on the disk of a store, as of some moment.
+ * A point-in-time reading of the free space on a store's disk.
  *
- * @param level what is held back for want of space
- * @param usableBytes bytes that the operating system says are free for this process
- * @param spareBytes bytes that puts may take before they are refused with {@link StoreFullException}; 0 if they are
- *     refused now. What is kept for merges and deletes is not among them
+ * @param level how severely writes are restricted by lack of space
+ * @param usableBytes free bytes available to this process, according to the operating system
+ * @param spareBytes bytes that puts can still use before they fail with {@link StoreFullException}, or 0 if they
+ *     already do. Excludes the reserve for merges and deletes
  * @since 0.1
  */
 public record DiskRoom(Level level, long usableBytes, long spareBytes) {
 
-    /** Rejects null. */
+    /** Rejects a null level. */
     public DiskRoom {
         Objects.requireNonNull(level, "level");
     }
 
-    /** What is held back for want of room. Later releases may add levels. */
+    /** How severely writes are restricted by lack of space. Future releases may add levels. */
     public enum Level {
-        /** Nothing is. */
+        /** Writes are not restricted. */
         AMPLE,
         /**
-         * Puts have less than two new segments left: they are slowed down, and merges hurry. When
-         * {@link DiskRoom#spareBytes()} does not hold one it is refused.
+         * Less than two new segments' worth of space is left for puts. Puts are throttled and merges take priority. A
+         * put that does not fit into {@link DiskRoom#spareBytes()} is rejected.
          */
         LOW,
-        /** Puts are refused, and deletes are about to be: only a merge makes space, or somebody who frees some. */
+        /** Puts are rejected, and deletes soon will be. Only a merge or the operator can free space. */
         EXHAUSTED
     }
 }

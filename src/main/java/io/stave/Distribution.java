@@ -1,18 +1,18 @@
 package io.stave;
 
 /**
- * How the values of some quantity are distributed. What is said of single values is an upper bound that exceeds the
- * true one by an eighth at most; the mean is exact.
+ * A summary of a histogram. The mean is exact; the percentiles and the maximum are upper bounds, at most 12.5% above
+ * the true value.
  *
- * @param count how many values there are
- * @param mean their mean, 0 if there are none
- * @param median half of them are not larger
- * @param p99 99 in 100 are not larger
- * @param max the largest
+ * @param count the number of samples
+ * @param mean the mean, or 0 if there are no samples
+ * @param median the 50th percentile
+ * @param p99 the 99th percentile
+ * @param max the largest sample
  * @since 0.1
  */
 public record Distribution(long count, double mean, long median, long p99, long max) {
 
-    /** Of no values. */
+    /** The empty distribution. */
     public static final Distribution NONE = new Distribution(0, 0, 0, 0, 0);
 }

@@ -4,19 +4,21 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * What an acknowledged write survives. A write is acknowledged when its call returns or its future completes normally.
+ * The failures that an acknowledged write survives. A write is acknowledged when its call returns or its future
+ * completes normally.
  *
  * <table>
- * <caption>The three promises</caption>
- * <tr><th></th><th>process killed</th><th>power lost or system crashed</th><th>cost</th></tr>
- * <tr><td>{@link #SYNC}</td><td>kept</td><td>kept</td><td>one force per group of writes</td></tr>
- * <tr><td>{@link #interval(Duration) interval}</td><td>kept</td><td>last interval lost</td><td>one force each</td></tr>
- * <tr><td>{@link #OS}</td><td>kept</td><td>any write not forced since lost</td><td>none</td></tr>
+ * <caption>Durability modes</caption>
+ * <tr><th></th><th>Process crash</th><th>Power loss or OS crash</th><th>Cost</th></tr>
+ * <tr><td>{@link #SYNC}</td><td>no loss</td><td>no loss</td><td>one fsync per group of writes</td></tr>
+ * <tr><td>{@link #interval(Duration) interval}</td><td>no loss</td><td>loses the last interval</td> <td>one fsync per
+ * interval</td></tr>
+ * <tr><td>{@link #OS}</td><td>no loss</td><td>may lose any unsynced write</td><td>none</td></tr>
  * </table>
  *
- * <p>Whatever the mode, a crash never tears a value, and what it takes back is always the newest writes: if a write
- * survives, all writes with smaller versions do. {@link Stave#sync()}, a {@code SYNC} write and {@link Stave#close()}
- * make every write before them durable too.
+ * <p>In every mode, a crash never leaves a partial value and loses only the most recent writes: if a write survives, so
+ * do all writes with lower versions. {@link Stave#sync()}, {@link Stave#close()} and any {@code SYNC} write also make
+ * all earlier writes durable.
  *
  * @since 0.1
  */
@@ -31,15 +33,15 @@ public final class Durability {
     private static final Duration MAX_INTERVAL = Duration.ofHours(1);
 
     /**
-     * Forced to stable storage before it is acknowledged, with every write before it (I1). No reader sees the value
-     * earlier, so nothing that was ever read can be taken back by a crash (I2). Concurrent writers share a force.
+     * The write and all writes before it are fsynced before it is acknowledged (I1). It is not visible until then, so a
+     * crash never undoes a value that has been read (I2). Concurrent writers share an fsync.
      */
     public static final Durability SYNC = new Durability(Kind.SYNC, Duration.ZERO);
 
     /**
-     * Handed to the operating system before it is acknowledged, and visible from then on. It survives the death of the
-     * process, but not of the machine: power loss takes back what neither the operating system nor a later force
-     * brought to stable storage, which can be much and can be old. For data that can be made again.
+     * The write is acknowledged and visible once it has been handed to the operating system. It survives a process
+     * crash, but power loss discards whatever has not been written back or fsynced, which can be a lot of data and
+     * arbitrarily old. Suitable for data that can be rebuilt.
      */
     public static final Durability OS = new Durability(Kind.OS, Duration.ZERO);
 
@@ -52,12 +54,12 @@ public final class Durability {
     }
 
     /**
-     * Handed to the operating system before it is acknowledged, visible from then on, and forced within {@code window}.
-     * It survives the death of the process. Power loss takes back at most the writes of the last window, plus the time
-     * that the force itself takes; readers may have seen them.
+     * Returns a mode that fsyncs in the background, within {@code window} of each write. A write is acknowledged and
+     * visible once it has been handed to the operating system, and survives a process crash. Power loss discards at
+     * most the writes of the last window plus the duration of the fsync itself, even if readers have seen them.
      *
-     * @param window longest time from acknowledgement to the start of the force; 1 ms to 1 h
-     * @return the promise; equal to any other of the same window
+     * @param window the maximum time from acknowledgement to the start of the fsync, 1 ms to 1 h
+     * @return the mode, equal to any other with the same window
      * @throws IllegalArgumentException if the window is shorter than 1 ms or longer than 1 h
      */
     public static Durability interval(Duration window) {
@@ -73,7 +75,7 @@ public final class Durability {
         return kind == Kind.SYNC;
     }
 
-    /** {@return whether this was made by {@link #interval(Duration)}} */
+    /** {@return whether this mode was created by {@link #interval(Duration)}} */
     public boolean isInterval() {
         return kind == Kind.INTERVAL;
     }
@@ -83,7 +85,7 @@ public final class Durability {
         return kind == Kind.OS;
     }
 
-    /** {@return the window of {@link #interval(Duration)}, or zero for the other two} */
+    /** {@return the window passed to {@link #interval(Duration)}, or zero for the other modes} */
     public Duration interval() {
         return window;
     }

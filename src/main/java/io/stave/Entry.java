@@ -6,11 +6,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key, its value, the version of the write that put it there, and when it expires if it does. Two entries are equal
- * if their contents are.
+ * A key and its value, with the value's version and optional expiry. Entries are equal if their contents are.
  *
- * <p>The arrays are not copied on the way in or out: whoever holds the entry owns them, and must not change them while
- * the entry is a member of a set or a key of a map. Those from {@link Stave#getEntry(byte[])} are shared with nobody.
+ * <p>The arrays are never copied: the holder of the entry owns them, and must not modify them while the entry is in a
+ * set or is the key of a map. {@link Stave#getEntry(byte[])} returns fresh arrays.
  *
  * @since 0.1
  */
@@ -21,11 +20,11 @@ public final class Entry {
     private final @Nullable Instant expiry;
 
     /**
-     * Wraps the three, without copying; the value never expires.
+     * Creates an entry that never expires, without copying the arrays.
      *
      * @param key the key
      * @param value the value
-     * @param version version of the write, 1 or more
+     * @param version the version of the write, at least 1
      * @throws IllegalArgumentException if the version is less than 1
      */
     public Entry(byte[] key, byte[] value, long version) {
@@ -33,12 +32,12 @@ public final class Entry {
     }
 
     /**
-     * Wraps the four, without copying.
+     * Creates an entry without copying the arrays.
      *
      * @param key the key
      * @param value the value
-     * @param version version of the write, 1 or more
-     * @param expiry from when on the key is absent, or null if the value never expires
+     * @param version the version of the write, at least 1
+     * @param expiry the instant at which the value expires, or null if it never does
      * @throws IllegalArgumentException if the version is less than 1
      */
     public Entry(byte[] key, byte[] value, long version, @Nullable Instant expiry) {
@@ -61,14 +60,14 @@ public final class Entry {
         return value;
     }
 
-    /** {@return the version of the write, to be used in {@link Stave#compareAndSet(byte[], long, byte[])}} */
+    /** {@return the version of the write, for use with {@link Stave#compareAndSet(byte[], long, byte[])}} */
     public long version() {
         return version;
     }
 
     /**
-     * {@return from when on the key is absent, in milliseconds as it is kept; null if the value never expires} It is
-     * changed by {@link Stave#setExpiry(byte[], Instant)}.
+     * {@return the instant at which the value expires, with millisecond precision, or null if it never does} Use
+     * {@link Stave#setExpiry(byte[], Instant)} to change it.
      */
     public @Nullable Instant expiry() {
         return expiry;
@@ -88,7 +87,7 @@ public final class Entry {
         return 31 * (31 * Objects.hash(version, expiry) + Arrays.hashCode(key)) + Arrays.hashCode(value);
     }
 
-    /** {@return lengths, version and expiry; the contents are left out, for they may be secret or large} */
+    /** {@return the lengths, version and expiry, omitting the contents, which may be sensitive or large} */
     @Override
     public String toString() {
         return "Entry[key=" + key.length + " bytes, value=" + value.length + " bytes, version=" + version

@@ -3,7 +3,8 @@ package io.stave;
 import java.util.Objects;
 
 /**
- * A file has a format version that this release cannot read: it was written by a newer Stave. The file was not changed.
+ * Thrown when a file was written by a newer release of Stave, in a format that this release cannot read. The file is
+ * left unchanged.
  *
  * @since 0.1
  */
@@ -15,11 +16,11 @@ public final class FormatVersionException extends StaveException {
     private final int supported;
 
     /**
-     * Describes the mismatch.
+     * Creates the exception.
      *
-     * @param file name of the file, in the store's directory
-     * @param found format version the file states
-     * @param supported highest format version this release reads
+     * @param file name of the file within the store's directory
+     * @param found the format version of the file
+     * @param supported the highest format version that this release can read
      */
     public FormatVersionException(String file, int found, int supported) {
         super(
@@ -32,17 +33,17 @@ public final class FormatVersionException extends StaveException {
         this.supported = supported;
     }
 
-    /** {@return the name of the file, in the store's directory} */
+    /** {@return the name of the file within the store's directory} */
     public String file() {
         return file;
     }
 
-    /** {@return the format version that the file states, an unsigned number} */
+    /** {@return the format version of the file, as an unsigned number} */
     public int found() {
         return found;
     }
 
-    /** {@return the highest format version that this release reads} */
+    /** {@return the highest format version that this release can read} */
     public int supported() {
         return supported;
     }

@@ -3,11 +3,12 @@ package io.stave;
 import java.util.Objects;
 
 /**
- * Two different keys have the same 96-bit fingerprint, so the store cannot tell them apart. The record found is intact,
- * but it belongs to the other key; the key asked for is shadowed by it, or was never put.
+ * Thrown when two different keys have the same 96-bit fingerprint, so that the keydir cannot tell them apart. The
+ * record found is intact but belongs to the other key; the requested key is either shadowed by it or was never written.
  *
- * <p>Fingerprints depend on a random secret of each store, so nobody can choose keys that collide. Among <i>n</i>
- * random keys the odds are about <i>n</i>² / 2<sup>97</sup>: one in 16 million million for 100 million keys.
+ * <p>Fingerprints are keyed with a random per-store secret, so an attacker cannot construct colliding keys. Among
+ * <i>n</i> keys the probability of a collision is about <i>n</i>² / 2<sup>97</sup>, or one in 16 trillion for 100
+ * million keys.
  *
  * @since 0.1
  */
@@ -18,26 +19,26 @@ public final class KeyCollisionException extends StaveException {
     private final long offset;
 
     /**
-     * Names the record of the other key.
+     * Creates the exception.
      *
-     * @param file name of the segment, in the store's directory
-     * @param offset of the record, in bytes from the start of the file
+     * @param file name of the segment that holds the other key's record
+     * @param offset byte offset of that record in the segment
      */
     public KeyCollisionException(String file, long offset) {
         super(
                 file + ": the record at offset " + offset + " belongs to another key with the same 96-bit fingerprint"
-                        + " as the key asked for. Use a different key for one of the two.",
+                        + " as the requested key. Rename one of the two keys.",
                 null);
         this.file = Objects.requireNonNull(file, "file");
         this.offset = offset;
     }
 
-    /** {@return the name of the segment, in the store's directory} */
+    /** {@return the name of the segment within the store's directory} */
     public String file() {
         return file;
     }
 
-    /** {@return where the other key's record starts, in bytes from the start of the file} */
+    /** {@return the byte offset of the other key's record in the segment} */
     public long offset() {
         return offset;
     }

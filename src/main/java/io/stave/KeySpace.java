@@ -38,26 +38,25 @@ public final class KeySpace {
         this.prefix = prefix;
     }
 
-    /** The space with a name. */
     static KeySpace named(Stave store, String name) {
         if (name.isEmpty() || name.indexOf('\0') >= 0) {
-            throw new IllegalArgumentException("the name of a space has a character at least, and none that is zero");
+            throw new IllegalArgumentException("space name must not be empty or contain a NUL character");
         }
         byte[] characters = Codec.STRING.encode(name);
         return new KeySpace(store, name, Arrays.copyOf(characters, characters.length + 1));
     }
 
-    /** All keys of a store, as they are. */
+    /** Returns a space with an empty prefix, which covers the whole store. */
     static KeySpace all(Stave store) {
         return new KeySpace(store, "", new byte[0]);
     }
 
-    /** {@return the name, as given to {@link Stave#space}} */
+    /** {@return the name passed to {@link Stave#space}} */
     public String name() {
         return name;
     }
 
-    /** {@return a key of this space as the store has it, in a new array} */
+    /** {@return a new array with the full key under which the store holds a key of this space} */
     public byte[] key(byte[] key) {
         byte[] whole = Arrays.copyOf(prefix, prefix.length + key.length);
         System.arraycopy(key, 0, whole, prefix.length, key.length);
@@ -72,38 +71,38 @@ public final class KeySpace {
     /** {@return the value of a key with its version and a copy of the key, or null if the key is absent} */
     public @Nullable Entry getEntry(byte[] key) {
         Entry entry = store.getEntry(key(key));
-        return entry == null ? null : own(entry);
+        return entry == null ? null : stripPrefix(entry);
     }
 
     /**
-     * Sets the value of a key, as {@link Stave#put(byte[], byte[], WriteOptions)}.
+     * Sets the value of a key, like {@link Stave#put(byte[], byte[], WriteOptions)}.
      *
      * @param key the key
      * @param value the value
-     * @param options what this write does differently
+     * @param options options for this write
      * @return the version of this write
      */
     public long put(byte[] key, byte[] value, WriteOptions options) {
         return store.put(key(key), value, options);
     }
 
-    /** Sets the value of a key: {@link #put(byte[], byte[], WriteOptions)} with the store's options. */
+    /** Calls {@link #put(byte[], byte[], WriteOptions)} with the default options. */
     public long put(byte[] key, byte[] value) {
         return put(key, value, WriteOptions.defaults());
     }
 
     /**
-     * Removes a key and its value, as {@link Stave#delete(byte[], WriteOptions)}.
+     * Deletes a key, like {@link Stave#delete(byte[], WriteOptions)}.
      *
      * @param key the key
-     * @param options what this write does differently
+     * @param options options for this write
      * @return the version of this write, or {@link Stave#NO_VERSION} if the key was absent
      */
     public long delete(byte[] key, WriteOptions options) {
         return store.delete(key(key), options);
     }
 
-    /** Removes a key and its value: {@link #delete(byte[], WriteOptions)} with the store's options. */
+    /** Calls {@link #delete(byte[], WriteOptions)} with the default options. */
     public long delete(byte[] key) {
         return delete(key, WriteOptions.defaults());
     }
@@ -166,27 +165,27 @@ public final class KeySpace {
     }
 
     /**
-     * The keys of this space between two bounds, in order, as {@link StaveReader#range}.
+     * Returns the keys of this space between two bounds, like {@link StaveReader#range}.
      *
-     * @param from the smallest key, if it exists; null to begin with the first there is
-     * @param to the key to end before; null to end with the last there is
-     * @return them, to be walked over in either direction
+     * @param from the inclusive lower bound, or null for none
+     * @param to the exclusive upper bound, or null for none
+     * @return the range, which can be iterated in either direction
      */
     public Range range(byte @Nullable [] from, byte @Nullable [] to) {
-        return new Part(store.range(from == null ? prefix : key(from), to == null ? end() : key(to)));
+        return new SpaceRange(store.range(from == null ? prefix : key(from), to == null ? end() : key(to)));
     }
 
     /**
-     * The keys of this space that begin with some bytes, in order, as {@link StaveReader#prefix}.
+     * Returns the keys of this space that have a prefix, like {@link StaveReader#prefix}.
      *
-     * @param prefix what the keys begin with; empty for all
-     * @return them, to be walked over in either direction
+     * @param prefix the prefix; empty for all keys
+     * @return the range, which can be iterated in either direction
      */
     public Range prefix(byte[] prefix) {
-        return new Part(store.prefix(key(prefix)));
+        return new SpaceRange(store.prefix(key(prefix)));
     }
 
-    /** {@return how many keys there are; walks over them, so it takes time in proportion to their number} */
+    /** {@return the number of keys in this space} Scans the keys, so it takes linear time. */
     public long size() {
         long size = 0;
         try (Range.Cursor<byte[]> keys = store.prefix(prefix).keys()) {
@@ -199,11 +198,11 @@ public final class KeySpace {
     }
 
     /**
-     * Removes all keys of this space between two bounds, as {@link Stave#deleteRange(byte[], byte[])}.
+     * Deletes the keys of this space between two bounds, like {@link Stave#deleteRange(byte[], byte[])}.
      *
-     * @param from the smallest key, if it exists; null to begin with the first there is
-     * @param to the key to end before; null to end with the last there is
-     * @return how many keys were removed
+     * @param from the inclusive lower bound, or null for none
+     * @param to the exclusive upper bound, or null for none
+     * @return the number of keys deleted
      * @since 0.3
      */
     public long deleteRange(byte @Nullable [] from, byte @Nullable [] to) {
@@ -211,29 +210,29 @@ public final class KeySpace {
     }
 
     /**
-     * Removes all keys of this space that begin with some bytes, as {@link Stave#deletePrefix(byte[])}.
+     * Deletes the keys of this space that have a prefix, like {@link Stave#deletePrefix(byte[])}.
      *
-     * @param prefix what the keys begin with; empty for all
-     * @return how many keys were removed
+     * @param prefix the prefix; empty for all keys
+     * @return the number of keys deleted
      * @since 0.3
      */
     public long deletePrefix(byte[] prefix) {
         return store.deletePrefix(key(prefix));
     }
 
-    /** Removes all keys, as {@link Stave#deletePrefix(byte[])}. */
+    /** Deletes all keys of this space, like {@link Stave#deletePrefix(byte[])}. */
     public void clear() {
         long unused = store.deletePrefix(prefix);
     }
 
     /**
-     * Shows this space with keys and values of other types than bytes, as {@link Stave#typed} does the whole store.
+     * Returns a typed view of this space, as {@link Stave#typed} does for the whole store.
      *
-     * @param keys turns keys into bytes
-     * @param values turns values into bytes
-     * @param <K> the type of the keys
-     * @param <V> the type of the values
-     * @return the same keys and values
+     * @param keys the key codec
+     * @param values the value codec
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return the typed view
      */
     public <K, V> TypedStave<K, V> typed(Codec<K> keys, Codec<V> values) {
         return new TypedStave<>(store, this, keys, values);
@@ -244,7 +243,10 @@ public final class KeySpace {
         return "KeySpace[" + name + "]";
     }
 
-    /** The first key behind those of this space; null if there is none. The zero that ends the name makes it easy. */
+    /**
+     * Returns the exclusive upper bound of this space, or null if it has none: the prefix with its final zero
+     * incremented.
+     */
     private byte @Nullable [] end() {
         if (prefix.length == 0) {
             return null;
@@ -260,40 +262,40 @@ public final class KeySpace {
     }
 
     /** Removes the name of this space from a store key. */
-    byte[] own(byte[] whole) {
+    byte[] stripPrefix(byte[] whole) {
         return prefix.length == 0 ? whole : Arrays.copyOfRange(whole, prefix.length, whole.length);
     }
 
-    private Entry own(Entry entry) {
-        return new Entry(own(entry.key()), entry.value(), entry.version(), entry.expiry());
+    private Entry stripPrefix(Entry entry) {
+        return new Entry(stripPrefix(entry.key()), entry.value(), entry.version(), entry.expiry());
     }
 
-    /** A range of the store that lies in this space, with the keys as they are here. */
-    private final class Part implements Range {
+    /** A range within this space that strips the space's prefix from the keys. */
+    private final class SpaceRange implements Range {
         private final Range range;
 
-        Part(Range range) {
+        SpaceRange(Range range) {
             this.range = range;
         }
 
         @Override
         public Range after(byte[] key) {
-            return new Part(range.after(key(key)));
+            return new SpaceRange(range.after(key(key)));
         }
 
         @Override
         public Range descending() {
-            return new Part(range.descending());
+            return new SpaceRange(range.descending());
         }
 
         @Override
         public Cursor<byte[]> keys() {
-            return new MappedCursor<>(range.keys(), KeySpace.this::own, KeySpace.this::own);
+            return new MappedCursor<>(range.keys(), KeySpace.this::stripPrefix, KeySpace.this::stripPrefix);
         }
 
         @Override
         public Cursor<Entry> entries() {
-            return new MappedCursor<>(range.entries(), KeySpace.this::own, KeySpace.this::own);
+            return new MappedCursor<>(range.entries(), KeySpace.this::stripPrefix, KeySpace.this::stripPrefix);
         }
     }
 }

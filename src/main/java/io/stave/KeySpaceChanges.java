@@ -42,7 +42,8 @@ record KeySpaceChanges(KeySpace space, Changes changes) implements Changes {
             Change next = cursor.next(wait);
             return next == null
                     ? null
-                    : new Change(space.own(next.key()), next.version(), next.deleted(), next.value(), next.expiry());
+                    : new Change(
+                            space.stripPrefix(next.key()), next.version(), next.deleted(), next.value(), next.expiry());
         }
 
         @Override

@@ -1,23 +1,23 @@
 package io.stave;
 
 /**
- * How an open store finds records by their keys. The files are the same with either, so a store may be opened with one
- * today and the other tomorrow.
+ * The implementation of the keydir, the in-memory index that maps keys to records. The choice does not affect the data
+ * files, so it can change from one open to the next.
  *
  * @since 0.1
  */
 public enum Keydir {
     /**
-     * 28 to 35 bytes a key, whatever its length: a fingerprint of 96 bits stands for it. No JVM flag and nothing beside
-     * the library is needed. The default.
+     * The default. Indexes a 96-bit fingerprint of each key, using 28 to 35 bytes per key regardless of key length.
+     * Needs no JVM flags and no additional dependencies.
      */
     COMPACT,
 
     /**
-     * Whole keys in Chronicle Maps outside the heap: some 40 to 65 bytes and the key itself for each. Keys are told
-     * apart by their bytes. Needs {@code net.openhft:chronicle-map}, a JDK and JVM flags;
-     * {@link Stave#open(java.nio.file.Path, Options)} says which are missing in a {@link KeydirUnavailableException}.
-     * Slower than the compact one, to open and to write above all.
+     * Stores whole keys in off-heap Chronicle Maps, using about 40 to 65 bytes per key plus the key itself, and
+     * compares keys by their bytes. Requires {@code net.openhft:chronicle-map}, a JDK and JVM flags;
+     * {@link Stave#open(java.nio.file.Path, Options)} reports what is missing in a {@link KeydirUnavailableException}.
+     * Slower than {@link #COMPACT}, especially for opening and writing.
      */
     CHRONICLE
 }

@@ -3,9 +3,9 @@ package io.stave;
 import java.util.List;
 
 /**
- * The keydir that {@link Options#keydir(Keydir)} asks for cannot be used in this JVM. Nothing was opened or changed.
- * The message says what is missing, with the JVM flags to paste; with {@link Keydir#COMPACT} the same store can be
- * opened at once.
+ * Thrown when the keydir selected with {@link Options#keydir(Keydir)} cannot be used in this JVM. Nothing was opened or
+ * changed. The message lists what is missing, including the JVM flags to add. The same store can always be opened with
+ * {@link Keydir#COMPACT} instead.
  *
  * @since 0.1
  */
@@ -15,9 +15,9 @@ public final class KeydirUnavailableException extends StaveException {
     private final String[] flags;
 
     /**
-     * Names all that is missing.
+     * Reports unmet requirements.
      *
-     * @param problems a sentence for each thing that is not a flag
+     * @param problems one sentence for each problem other than a missing flag
      * @param flags the missing JVM flags
      */
     public KeydirUnavailableException(List<String> problems, List<String> flags) {
@@ -26,10 +26,10 @@ public final class KeydirUnavailableException extends StaveException {
     }
 
     /**
-     * Tells that there is no memory for it.
+     * Reports that the keydir's memory could not be allocated.
      *
-     * @param problem what was asked for, in a sentence
-     * @param cause what the library said
+     * @param problem a sentence describing the failed allocation
+     * @param cause the exception thrown by Chronicle Map
      */
     public KeydirUnavailableException(String problem, Throwable cause) {
         super(message(List.of(problem), List.of()), cause);
@@ -48,7 +48,7 @@ public final class KeydirUnavailableException extends StaveException {
                 .toString();
     }
 
-    /** {@return the JVM flags that are missing, as they are to be given} */
+    /** {@return the missing JVM flags, as they are written on the command line} */
     public List<String> flags() {
         return List.of(flags);
     }

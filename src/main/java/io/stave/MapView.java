@@ -10,7 +10,8 @@ import java.util.Spliterators;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A view of a {@link TypedMap}. No method relies on the size, which takes a walk over the map and may change meanwhile.
+ * Base class for the collection views of a {@link TypedMap}. It avoids relying on the size, which takes a full scan and
+ * can change concurrently.
  */
 abstract class MapView<T> extends AbstractCollection<T> {
 

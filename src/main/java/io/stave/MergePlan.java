@@ -4,26 +4,25 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * What a merge would do: the segments it would read, what it would copy and what it would give back. Made by
- * {@link Stave#planMerge()} without changing anything on disk; the figures are of the moment of planning, and writes
- * since then shift them. {@link Stave#merge()} carries out the whole of it, {@link Stave#merge(java.util.Collection)}
- * any part.
+ * A dry run of a merge: the segments it would read, and the bytes it would copy and reclaim. {@link Stave#planMerge()}
+ * computes it without changing anything on disk, and later writes make its numbers stale. {@link Stave#merge()}
+ * executes the whole plan, {@link Stave#merge(java.util.Collection)} any part of it.
  *
- * @param inputs the segments to merge, by id; empty if nothing can be reclaimed
- * @param liveBytes bytes of live records to copy: what has to be read, written, and found space for
- * @param reclaimableBytes bytes expected to be freed: dead records, and tombstones if none is needed any more
- * @param excluded segments that were considered and left out, with the reason
+ * @param inputs the segments to merge, ordered by id; empty if nothing can be reclaimed
+ * @param liveBytes bytes of live records to copy, which is also the free space required
+ * @param reclaimableBytes bytes expected to be freed: dead records, plus the tombstones if none is still needed
+ * @param excluded segments that were considered but left out, with the reasons
  * @since 0.1
  */
 public record MergePlan(List<SegmentStats> inputs, long liveBytes, long reclaimableBytes, List<Exclusion> excluded) {
 
-    /** Copies the lists. */
+    /** Makes immutable copies of the lists. */
     public MergePlan {
         inputs = List.copyOf(inputs);
         excluded = List.copyOf(excluded);
     }
 
-    /** {@return whether there is nothing to do: a merge of this plan would change nothing} */
+    /** {@return whether executing this plan would change nothing} */
     public boolean isEmpty() {
         return inputs.isEmpty();
     }
@@ -34,15 +33,15 @@ public record MergePlan(List<SegmentStats> inputs, long liveBytes, long reclaima
     }
 
     /**
-     * A segment that was considered and left out.
+     * A segment that was considered but left out.
      *
-     * @param segmentId the segment's number
-     * @param fileName name of its file, in the store's directory
-     * @param reason why a merge would leave it alone
+     * @param segmentId the id of the segment
+     * @param fileName name of the segment within the store's directory
+     * @param reason why the merge would skip it
      * @since 0.1
      */
     public record Exclusion(long segmentId, String fileName, String reason) {
-        /** Rejects null. */
+        /** Rejects null components. */
         public Exclusion {
             Objects.requireNonNull(fileName, "fileName");
             Objects.requireNonNull(reason, "reason");

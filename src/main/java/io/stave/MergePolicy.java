@@ -5,7 +5,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When the store merges of its own accord, how much of it, and how fast. Immutable: each setter returns a changed copy.
+ * Controls when and how fast the store merges segments in the background. (Other stores call merging compaction.)
+ * Immutable: each setter returns a modified copy.
  *
  * <pre>{@code
  * MergePolicy atNight = MergePolicy.automatic()
@@ -13,29 +14,29 @@ import org.jspecify.annotations.Nullable;
  *         .bytesPerSecond(50 << 20);
  * }</pre>
  *
- * <p>The automatic policy looks at the segments whenever one was sealed and whenever much was overwritten, deleted or
- * expired. It merges those that have the largest share of dead bytes, in small rounds: each copies at most about one
- * segment, and gives its inputs back before the next begins. Dead are records that were overwritten, deleted or have
- * expired, and the 20 bytes that record a sync. Tombstones count where a merge may be able to drop them. A round that
- * would reclaim nothing is not begun, nor one for less than a sixteenth of a new segment, unless the disk is nearly
- * full.
+ * <p><b>Selection.</b> The automatic policy is evaluated whenever a segment is sealed and after many overwrites,
+ * deletes or expirations. It merges the segments with the highest ratio of dead bytes, in small rounds: each round
+ * copies at most about one segment and frees its inputs before the next starts. Dead bytes are overwritten, deleted or
+ * expired records, and the 20-byte sync markers. Tombstones count if a merge might be able to drop them. A round is
+ * skipped if it would reclaim nothing or, unless the disk is nearly full, less than 1/16 of a new segment.
  *
- * <p>Writers that make bytes dead faster than merging gives them back are slowed down, beyond {@link #deadRatio()} and
- * {@link #deadBytes()}: the more is dead, the more, so that they end up at the speed of merging. A group of writes is
- * delayed for half a second at most, and for sixteen times as long as merging lately took for as many bytes. One of
- * deletes alone is not delayed, and nobody is for less than 4 MiB of dead bytes, or {@link #deadBytes()} if that is
- * less, or when a merge could not help: outside the hours of {@link #within}, with the manual policy, or if there is
- * nothing to reclaim. A disk that is nearly full slows writers down likewise. {@link Stats#backPressure()} tells.
+ * <p><b>Throttling.</b> If writers create dead bytes faster than merges reclaim them, they are throttled once
+ * {@link #deadRatio()} or {@link #deadBytes()} is exceeded. The delay grows with the backlog until writers match the
+ * merge rate. A group of writes is delayed by at most half a second, and at most 16 times as long as merges recently
+ * took for the same number of bytes. A group of only deletes is never delayed. There is no throttling below 4 MiB of
+ * dead bytes (or {@link #deadBytes()}, if lower), or when a merge could not help: outside the {@linkplain #within merge
+ * window}, under the manual policy, or with nothing to reclaim. A nearly full disk also throttles writers.
+ * {@link Stats#backPressure()} reports the delays.
  *
  * @see Options#mergePolicy(MergePolicy)
  * @since 0.1
  */
 public final class MergePolicy {
 
-    /** The value of a limit in bytes that is none. */
+    /** Disables a limit that is given in bytes. */
     public static final long NO_LIMIT = Long.MAX_VALUE;
 
-    private static final int FEWEST_SMALL_SEGMENTS = 2;
+    private static final int MIN_SMALL_SEGMENTS = 2;
 
     private static final MergePolicy AUTOMATIC = new MergePolicy(new Builder());
     private static final MergePolicy MANUAL = AUTOMATIC.with(builder -> builder.automatic = false);
@@ -51,7 +52,7 @@ public final class MergePolicy {
     private final @Nullable LocalTime from;
     private final @Nullable LocalTime until;
 
-    /** The settings while they are being changed, with the defaults to begin with. */
+    /** Mutable settings, initialized to the defaults. */
     private static final class Builder {
         boolean automatic = true;
         double deadRatio = 0.23;
@@ -102,42 +103,41 @@ public final class MergePolicy {
         return new MergePolicy(builder);
     }
 
-    /** {@return the default: the store merges of its own accord, by the limits below} */
+    /** {@return the default policy, which merges in the background according to the thresholds of this class} */
     public static MergePolicy automatic() {
         return AUTOMATIC;
     }
 
     /**
-     * {@return a policy under which nothing is merged but by {@link Stave#merge()}} Space then comes back only when you
-     * call for it, and writers are never slowed down. The limits mean nothing.
+     * {@return a policy that never merges in the background} Space is reclaimed only by {@link Stave#merge()}, writers
+     * are not throttled, and the thresholds are ignored.
      */
     public static MergePolicy manual() {
         return MANUAL;
     }
 
-    /** {@return whether the store merges of its own accord} */
+    /** {@return whether the store merges in the background} */
     public boolean isAutomatic() {
         return automatic;
     }
 
-    /** {@return the share of dead bytes in the sealed segments at which merging begins, 0 to 1; default 0.23} */
+    /** {@return the ratio of dead bytes across all sealed segments that triggers merging, 0 to 1; default 0.23} */
     public double deadRatio() {
         return deadRatio;
     }
 
     /**
-     * Sets the share of dead bytes, in all sealed segments together, at which the deadest of them are merged.
+     * Sets the ratio of dead bytes across all sealed segments at which those with the most garbage are merged.
      *
-     * <p>A smaller share holds the disk closer to the live data, and copies more for it. With keys overwritten at
-     * random, each byte put costs another 2.0 bytes of copying at 0.17, 1.4 at 0.23, 0.7 at 0.35; where some keys are
-     * hotter than others, less. At 0.23 the disk holds about 1.4 times the live data while writers go as fast as merges
-     * let them, and up to 1.6 times at the worst; both from some 70 MiB of live data on, with values of 1 KiB and their
-     * hints.
+     * <p>A lower ratio trades write amplification for less space amplification. With uniformly random overwrites,
+     * merges copy 2.0 bytes per byte written at 0.17, 1.4 at 0.23 and 0.7 at 0.35; skewed workloads copy less. At 0.23,
+     * space amplification is about 1.4 with writers running as fast as merges allow, and 1.6 at worst. Both numbers
+     * apply from about 70 MiB of live data, with 1 KiB values, and include hints.
      *
-     * <p>A share of a small store is not worth merging: whatever is set here, nothing is done for it before 16 MiB are
-     * dead, or a sixteenth of {@link Options#segmentLength()} if that is less.
+     * <p>Merging a small store does not pay off, so this threshold takes effect only once 16 MiB are dead, or 1/16 of
+     * {@link Options#segmentLength()} if that is less.
      *
-     * @param share above 0, at most 1; 1 is no limit; default 0.23
+     * @param share greater than 0 and at most 1, where 1 disables the threshold; default 0.23
      * @return a copy with this setting
      * @throws IllegalArgumentException if out of range
      */
@@ -146,14 +146,14 @@ public final class MergePolicy {
         return with(builder -> builder.deadRatio = share);
     }
 
-    /** {@return the dead bytes in all sealed segments together at which merging begins; default {@link #NO_LIMIT}} */
+    /** {@return the dead bytes across all sealed segments that trigger merging; default {@link #NO_LIMIT}} */
     public long deadBytes() {
         return deadBytes;
     }
 
     /**
-     * Sets the number of dead bytes, in all sealed segments together, at which the deadest of them are merged, even if
-     * their share is smaller than {@link #deadRatio()}. For a large store of which no sixth is to be wasted.
+     * Sets the number of dead bytes across all sealed segments at which those with the most garbage are merged, even
+     * below {@link #deadRatio()}. Useful for a large store, where a ratio would allow too much waste.
      *
      * @param bytes at least 1; default {@link #NO_LIMIT}
      * @return a copy with this setting
@@ -164,15 +164,15 @@ public final class MergePolicy {
         return with(builder -> builder.deadBytes = bytes);
     }
 
-    /** {@return the share of dead bytes at which a single segment is merged, 0 to 1; default 0.5} */
+    /** {@return the ratio of dead bytes at which a single segment is merged, 0 to 1; default 0.5} */
     public double segmentDeadRatio() {
         return segmentDeadRatio;
     }
 
     /**
-     * Sets the share of dead bytes at which a sealed segment is merged, whatever the others hold.
+     * Sets the ratio of dead bytes at which a sealed segment is merged, regardless of the other segments.
      *
-     * @param share above 0, at most 1; 1 waits until nothing lives in it; default 0.5
+     * @param share greater than 0 and at most 1, where 1 waits until the segment has no live data; default 0.5
      * @return a copy with this setting
      * @throws IllegalArgumentException if out of range
      */
@@ -187,7 +187,7 @@ public final class MergePolicy {
     }
 
     /**
-     * Sets the number of dead bytes at which a sealed segment is merged, whatever the others hold.
+     * Sets the number of dead bytes at which a sealed segment is merged, regardless of the other segments.
      *
      * @param bytes at least 1; default {@link #NO_LIMIT}
      * @return a copy with this setting
@@ -198,42 +198,40 @@ public final class MergePolicy {
         return with(builder -> builder.segmentDeadBytes = bytes);
     }
 
-    /** {@return how many small segments are merged into one, dead bytes or not; default 8} */
+    /** {@return the number of small segments that are merged into one even without dead bytes; default 8} */
     public int smallSegments() {
         return smallSegments;
     }
 
     /**
-     * Sets how many small segments there may be before they are merged into one, even if nothing in them is dead. They
-     * come from closing and opening a store often. Small is what is shorter than a quarter of a new segment and than
-     * 256 KiB, or a 64th of a new segment if that is more. Among more than a thousand segments the quarter alone
-     * counts.
+     * Sets how many small segments may accumulate before they are merged into one, even without dead bytes. They result
+     * from frequently closing and reopening a store. A segment is small if it is shorter than a quarter of a new
+     * segment, and also shorter than the larger of 256 KiB and 1/64 of a new segment. With more than 1,000 segments
+     * only the first condition applies.
      *
-     * @param count at least 2; default 8; {@link Integer#MAX_VALUE} leaves them alone
+     * @param count at least 2, or {@link Integer#MAX_VALUE} to disable; default 8
      * @return a copy with this setting
      * @throws IllegalArgumentException if out of range
      */
     public MergePolicy smallSegments(int count) {
-        if (count < FEWEST_SMALL_SEGMENTS) {
-            throw new IllegalArgumentException(
-                    "smallSegments must be at least " + FEWEST_SMALL_SEGMENTS + ": " + count);
+        if (count < MIN_SMALL_SEGMENTS) {
+            throw new IllegalArgumentException("smallSegments must be at least " + MIN_SMALL_SEGMENTS + ": " + count);
         }
         return with(builder -> builder.smallSegments = count);
     }
 
-    /** {@return how many bytes merging may read and write in a second, together; default {@link #NO_LIMIT}} */
+    /** {@return the limit on merge reads plus writes, in bytes per second; default {@link #NO_LIMIT}} */
     public long bytesPerSecond() {
         return bytesPerSecond;
     }
 
     /**
-     * Sets how many bytes merging in the background may read from its inputs and write to its outputs in a second,
-     * together. What it reads again right after writing comes from the page cache and is not counted. Merges by hand
-     * are not limited.
+     * Limits the combined rate at which background merges read their inputs and write their outputs. Reading back
+     * freshly written output is served by the page cache and does not count. Manual merges are not limited.
      *
-     * <p>Below what the writes need, writers are slowed down to what merging can do.
+     * <p>If the limit is too low for the workload, writers are throttled to the rate that merging can sustain.
      *
-     * @param bytes at least 1; default {@link #NO_LIMIT}
+     * @param bytes bytes per second, at least 1; default {@link #NO_LIMIT}
      * @return a copy with this setting
      * @throws IllegalArgumentException if out of range
      */
@@ -242,17 +240,17 @@ public final class MergePolicy {
         return with(builder -> builder.bytesPerSecond = bytes);
     }
 
-    /** {@return how many times slower reads may be during a merge before it gives way; default 2} */
+    /** {@return the factor by which a merge may increase read latency before it backs off; default 2} */
     public double slowdown() {
         return slowdown;
     }
 
     /**
-     * Sets how many times slower reads may be on average while a merge works than while none does, before it pauses in
-     * between to give way. One read in 1,024 of each thread is measured. A merge never pauses for more than seven
-     * eighths of its time, nor while writers are being slowed down for it, nor when the disk is nearly full.
+     * Sets the factor by which a merge may increase mean read latency before it starts pausing. Latency is sampled on
+     * one in 1,024 reads per thread. A merge pauses for at most 7/8 of the time, and not at all while writers are
+     * throttled or the disk is nearly full.
      *
-     * @param factor at least 1; default 2; {@link Double#POSITIVE_INFINITY} never gives way
+     * @param factor at least 1, or {@link Double#POSITIVE_INFINITY} to never back off; default 2
      * @return a copy with this setting
      * @throws IllegalArgumentException if out of range
      */
@@ -263,23 +261,23 @@ public final class MergePolicy {
         return with(builder -> builder.slowdown = factor);
     }
 
-    /** {@return the time of day at which merging may begin, in the system's time zone, or null for all day long} */
+    /** {@return the start of the daily merge window in the system time zone, or null if there is no window} */
     public @Nullable LocalTime from() {
         return from;
     }
 
-    /** {@return the time of day at which the last round may begin, or null for all day long} */
+    /** {@return the latest time of day at which a round may start, or null if there is no window} */
     public @Nullable LocalTime until() {
         return until;
     }
 
     /**
-     * Merges only between two times of day, of {@link Options#clock()} in the system's time zone. A round that has
-     * begun is finished. Writers are not slowed down outside these hours, so the disk must have space for what becomes
-     * garbage meanwhile. When the disk is nearly full, merging begins at any time.
+     * Restricts background merges to a daily window, measured by {@link Options#clock()} in the system time zone. A
+     * round in progress runs to completion. Writers are not throttled outside the window, so the disk must have room
+     * for the garbage that accumulates. A nearly full disk triggers merging at any time.
      *
-     * @param from from when on
-     * @param until until when; before {@code from} it is a time of the next day, equal to it the whole day
+     * @param from the start of the window
+     * @param until the end of the window: on the next day if before {@code from}, and a full day later if equal to it
      * @return a copy with this setting
      */
     public MergePolicy within(LocalTime from, LocalTime until) {

@@ -5,24 +5,23 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * What a merge did.
+ * The result of a merge.
  *
- * @param duration time from the call to its return
- * @param inputs ids of the segments that were read
- * @param outputs ids of the segments that were written
- * @param bytesRead bytes of segments read
- * @param bytesWritten bytes of segments written
- * @param bytesReclaimed by how much the segments of the store became shorter; their files are deleted as soon as no
- *     reader is left in them
- * @param recordsCopied puts copied, versions unchanged
- * @param recordsDropped puts left behind, because they were overwritten or deleted or have expired
- * @param tombstonesKept tombstones copied, because a segment outside this merge may hold an older record of their key;
- *     with those written for that reason in the place of puts that have expired
- * @param tombstonesDropped tombstones left behind, because no such record exists any more (I6)
- * @param damagedSegments ids of inputs with a record that failed to verify; they stay in the store, marked as damaged,
- *     and what can be read in them stays readable
- * @param unreadableSegments ids of inputs that could not be read, for an error of the disk perhaps; they stay as they
- *     are, and the next merge tries again
+ * @param duration the elapsed time of the merge
+ * @param inputs ids of the segments read
+ * @param outputs ids of the segments written
+ * @param bytesRead bytes read from the inputs
+ * @param bytesWritten bytes written to the outputs
+ * @param bytesReclaimed the reduction in total segment size. Input files are deleted once their last reader is done
+ * @param recordsCopied puts copied, with their versions unchanged
+ * @param recordsDropped puts dropped because they were overwritten, deleted or expired
+ * @param tombstonesKept tombstones copied because a segment outside this merge may hold an older record of their key,
+ *     including those written in place of expired puts for the same reason
+ * @param tombstonesDropped tombstones dropped because no such record remains (I6)
+ * @param damagedSegments ids of inputs with a corrupt record. They stay in the store, marked as damaged, and their
+ *     intact records remain readable
+ * @param unreadableSegments ids of inputs that could not be read, for example because of a disk error. They are left
+ *     unchanged, and the next merge retries them
  * @since 0.1
  */
 public record MergeReport(
@@ -39,7 +38,7 @@ public record MergeReport(
         List<Long> damagedSegments,
         List<Long> unreadableSegments) {
 
-    /** Copies the lists. */
+    /** Makes immutable copies of the lists. */
     public MergeReport {
         Objects.requireNonNull(duration, "duration");
         inputs = List.copyOf(inputs);
@@ -48,7 +47,7 @@ public record MergeReport(
         unreadableSegments = List.copyOf(unreadableSegments);
     }
 
-    /** {@return whether there was nothing to reclaim, so that nothing was done} */
+    /** {@return whether the merge did nothing because there was nothing to reclaim} */
     public boolean isEmpty() {
         return inputs.isEmpty();
     }

@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a store is opened. Immutable: each setter returns a changed copy, and one instance can open any number of stores.
- * Nothing here is stored on disk, so every setting may differ from one open to the next.
+ * Settings for opening a store. Immutable: each setter returns a modified copy, and one instance can open any number of
+ * stores. Options are not persisted, so any of them can change from one open to the next.
  *
  * <pre>{@code
  * Options options = Options.defaults().durability(Durability.interval(Duration.ofMillis(50))).createIfMissing(false);
@@ -61,7 +61,7 @@ public final class Options {
         keydir = builder.keydir;
     }
 
-    /** The settings of a copy that is being made; the defaults to begin with. */
+    /** Mutable settings, initialized to the defaults. */
     private static final class Builder {
         Durability durability = Durability.SYNC;
         long segmentLength = 256 * MIB;
@@ -107,42 +107,44 @@ public final class Options {
         return new Options(builder);
     }
 
-    /** {@return the options of {@link Stave#open(java.nio.file.Path)}: the default of each setting} */
+    /** {@return the default options, as used by {@link Stave#open(java.nio.file.Path)}} */
     public static Options defaults() {
         return DEFAULTS;
     }
 
-    /** {@return what acknowledged writes survive, where the write does not say; default {@link Durability#SYNC}} */
+    /** {@return the durability of writes that do not specify one; default {@link Durability#SYNC}} */
     public Durability durability() {
         return durability;
     }
 
     /**
-     * Sets what acknowledged writes survive. Weaker promises trade the newest writes, when the machine goes down, for
-     * throughput. A single write can choose another: {@link WriteOptions#durability(Durability)}.
+     * Sets the default durability of writes. Weaker modes gain throughput but can lose the most recent writes if the
+     * machine goes down. Individual writes can override it with {@link WriteOptions#durability(Durability)}.
      *
-     * @param durability the promise; default {@link Durability#SYNC}
+     * @param durability the mode; default {@link Durability#SYNC}
      * @return a copy with this setting
      */
     public Options durability(Durability durability) {
         return with(builder -> builder.durability = Objects.requireNonNull(durability, "durability"));
     }
 
-    /** {@return the greatest length in bytes at which a segment is sealed and the next one started; default 256 MiB} */
+    /** {@return the maximum length in bytes at which the log rolls to a new segment; default 256 MiB} */
     public long segmentLength() {
         return segmentLength;
     }
 
     /**
-     * Sets the greatest length at which the active segment is sealed and a new one started. In a small store it is
-     * shorter, so that merging needs little space beside the live data: a thirty-second of the store, or an eighth
-     * while next to nothing in it is garbage, or 4 MiB if that is more, and never more than a thirty-second of the
-     * volume, or 64 KiB. Up to this length it goes on beyond that while the next one cannot be created fast enough, up
-     * to twice, and for large batches and values, until some have their place in it. What does not fit in a segment
-     * gets one of its own. Existing segments keep the length they have.
+     * Sets the maximum length at which the active segment is sealed and a new one started. Existing segments are
+     * unaffected.
      *
-     * <p>Short segments let a merge work in small steps and with little spare space on the disk. Long ones need fewer
-     * files, mappings and hints, and are what suits large data. Segments of less than a few megabytes are for tests.
+     * <p>A small store uses shorter segments so that merging needs little extra space: 1/32 of the store's size, or 1/8
+     * while it holds almost no garbage, but at least 4 MiB. The length is further capped at 1/32 of the volume, though
+     * not below 64 KiB. Within the maximum set here, a segment may grow to twice that target while the next one is
+     * still being created, and is extended to hold several large batches or values. A write that exceeds the segment
+     * length gets a segment of its own.
+     *
+     * <p>Short segments let merges work in small steps with little spare disk space. Long segments need fewer files,
+     * mappings and hints, and suit large data sets. Lengths below a few megabytes are meant for tests.
      *
      * @param bytes 4 KiB to 1 GiB; default 256 MiB
      * @return a copy with this setting
@@ -155,34 +157,33 @@ public final class Options {
         return with(builder -> builder.segmentLength = bytes);
     }
 
-    /** {@return how records are found by their keys; default {@link Keydir#COMPACT}} */
+    /** {@return the implementation of the in-memory index; default {@link Keydir#COMPACT}} */
     public Keydir keydir() {
         return keydir;
     }
 
     /**
-     * Sets how records are found by their keys. A store that was closed with another keydir opens as well, from its
-     * hints. A read-only store always has the compact one.
+     * Selects the implementation of the in-memory index. If the store was last closed with a different one, the index
+     * is rebuilt from the hint files. A read-only store always uses {@link Keydir#COMPACT}.
      *
-     * @param keydir the kind; default {@link Keydir#COMPACT}
+     * @param keydir the implementation; default {@link Keydir#COMPACT}
      * @return a copy with this setting
      */
     public Options keydir(Keydir keydir) {
         return with(builder -> builder.keydir = Objects.requireNonNull(keydir, "keydir"));
     }
 
-    /** {@return how many bytes of asynchronous writes may wait at a time; default 8 MiB} */
+    /** {@return the maximum bytes of asynchronous writes in flight; default 8 MiB} */
     public int asyncBytes() {
         return asyncBytes;
     }
 
     /**
-     * Sets how many bytes of asynchronous writes, keys and values and their bookkeeping, may be accepted and not yet
-     * completed. Beyond that they wait or are refused: {@link WriteOptions#overflow(Overflow)}. A single write larger
-     * than the limit is accepted when nothing else waits. The memory is on the heap, and is allocated when needed, 1
-     * MiB at a time.
+     * Limits the bytes of asynchronous writes in flight, counting keys, values and bookkeeping. Further writes block or
+     * are rejected, according to {@link WriteOptions#overflow(Overflow)}. A single write above the limit is accepted
+     * when no other is in flight. The memory is allocated on the heap on demand, 1 MiB at a time.
      *
-     * <p>More bytes let writers go on for longer while a force is slow; each write then waits longer.
+     * <p>A higher limit lets writers ride out a slow fsync for longer, at the cost of higher write latency.
      *
      * @param bytes 64 KiB to 2 GiB − 1; default 8 MiB
      * @return a copy with this setting
@@ -195,67 +196,67 @@ public final class Options {
         return with(builder -> builder.asyncBytes = bytes);
     }
 
-    /** {@return whether opening a directory that holds no store makes a new one; default true} */
+    /** {@return whether opening creates a store if the directory has none; default true} */
     public boolean createIfMissing() {
         return createIfMissing;
     }
 
     /**
-     * Chooses what opening does where there is no store. With false it throws {@link StoreIOException}, so that a
-     * mistyped path or a volume that is not mounted does not pass for an empty store.
+     * Sets whether opening creates a store if the directory has none. If false, opening throws {@link StoreIOException}
+     * instead, so that a mistyped path or an unmounted volume is not mistaken for an empty store.
      *
-     * @param createIfMissing whether to create a store, with the directories above it; default true
+     * @param createIfMissing whether to create the store and any missing parent directories; default true
      * @return a copy with this setting
      */
     public Options createIfMissing(boolean createIfMissing) {
         return with(builder -> builder.createIfMissing = createIfMissing);
     }
 
-    /** {@return who hears how far opening has come; default {@link RecoveryProgress#NONE}} */
+    /** {@return the progress callback for opening; default {@link RecoveryProgress#NONE}} */
     public RecoveryProgress recoveryProgress() {
         return recoveryProgress;
     }
 
     /**
-     * Sets who hears how far opening has come.
+     * Sets the progress callback for opening.
      *
-     * @param progress called a few times a second while the store is opened, and never afterwards
+     * @param progress called a few times per second while the store is being opened, and never afterwards
      * @return a copy with this setting
      */
     public Options recoveryProgress(RecoveryProgress progress) {
         return with(builder -> builder.recoveryProgress = Objects.requireNonNull(progress, "progress"));
     }
 
-    /** {@return the clock that says which values have expired; default {@link InstantSource#system()}} */
+    /** {@return the clock used for expiry; default {@link InstantSource#system()}} */
     public InstantSource clock() {
         return clock;
     }
 
     /**
-     * Sets the clock that says which values have expired, and from which times to live are counted. It serves for
-     * nothing else: the order of writes never depends on it (I3). It counts in milliseconds.
+     * Sets the clock used for expiry and times to live, which is read with millisecond precision. The order of writes
+     * never depends on it (I3).
      *
-     * <p>The clock of the system ({@link InstantSource#system()}, or {@link java.time.Clock#system}) may be set ahead
-     * and back again while the store is open: values are hidden as long as it says that they have expired, and nothing
-     * is given up for good that has not expired by the time that passed since the store was opened as well. Any other
-     * clock is taken at its word: what has expired by it may be gone for good, and may be there again if it is set
+     * <p>The system clock ({@link InstantSource#system()} or {@link java.time.Clock#system}) may safely jump forward
+     * and back while the store is open. Values are hidden while the clock says they have expired, but are discarded
+     * only if they have also expired by the time that has actually elapsed since the store was opened. Any other clock
+     * is trusted: a value that has expired by it may be discarded permanently, or may reappear if the clock is set
      * back.
      *
-     * @param clock asked by any thread that reads or writes a value with an expiry, or applies a batch, also while
-     *     other writers wait: it must be fast, must not throw, and must not call the store
+     * @param clock called by any thread that reads or writes an expiring value or applies a batch, possibly while other
+     *     writers are blocked. It must be fast, must not throw, and must not call the store
      * @return a copy with this setting
      */
     public Options clock(InstantSource clock) {
         return with(builder -> builder.clock = Objects.requireNonNull(clock, "clock"));
     }
 
-    /** {@return when the store merges of its own accord; default {@link MergePolicy#automatic()}} */
+    /** {@return the policy for background merges; default {@link MergePolicy#automatic()}} */
     public MergePolicy mergePolicy() {
         return mergePolicy;
     }
 
     /**
-     * Sets when the store merges of its own accord, and how fast.
+     * Sets when and how fast the store merges in the background.
      *
      * @param policy the policy; default {@link MergePolicy#automatic()}
      * @return a copy with this setting
@@ -264,21 +265,19 @@ public final class Options {
         return with(builder -> builder.mergePolicy = Objects.requireNonNull(policy, "policy"));
     }
 
-    /** {@return the memory in bytes that an open snapshot may use for what is overwritten; default 64 MiB} */
+    /** {@return the memory limit in bytes for each snapshot's tracking of changed keys; default 64 MiB} */
     public long snapshotBytes() {
         return snapshotBytes;
     }
 
     /**
-     * Sets how much memory outside the heap each open {@link Snapshot} may use to remember which keys were overwritten,
-     * deleted or removed by their expiry since it was opened: 28 to 35 bytes a key from 100,000 keys on. Beyond that
-     * the snapshot ends with a {@link SnapshotOverflowException}; writers are not concerned. Nothing is taken before it
-     * is needed.
+     * Limits the off-heap memory that each open {@link Snapshot} may use to track keys that are overwritten, deleted or
+     * expired after it was opened. This takes 28 to 35 bytes per key from 100,000 keys on, allocated on demand. A
+     * snapshot that exceeds the limit fails with {@link SnapshotOverflowException}; writers are unaffected.
      *
-     * <p>More bytes let a snapshot stay open for longer while many keys change; the default is good for about two
-     * million.
+     * <p>A higher limit lets a snapshot stay open longer under heavy writes. The default covers about two million keys.
      *
-     * @param bytes 64 KiB or more; default 64 MiB
+     * @param bytes at least 64 KiB; default 64 MiB
      * @return a copy with this setting
      * @throws IllegalArgumentException if out of range
      */
@@ -289,38 +288,38 @@ public final class Options {
         return with(builder -> builder.snapshotBytes = bytes);
     }
 
-    /** {@return who hears of merges, rolls, corruption and a disk that gets low; default {@link StoreListener#NONE}} */
+    /** {@return the listener for merges, rolls, corruption and low disk space; default {@link StoreListener#NONE}} */
     public StoreListener listener() {
         return listener;
     }
 
     /**
-     * Sets who hears what happens in the store while it is open, and of corruption that an open meets.
+     * Sets the listener for events in the open store, and for corruption found while opening it.
      *
-     * @param listener called on a thread of its own, so that nothing waits for it: {@link StoreListener} says in which
-     *     order, and what it may do. It serves each store that is opened with these options; default
-     *     {@link StoreListener#NONE}
+     * @param listener called on a dedicated thread, so it never blocks the store; see {@link StoreListener} for
+     *     ordering and restrictions. Shared by all stores opened with these options; default {@link StoreListener#NONE}
      * @return a copy with this setting
      */
     public Options listener(StoreListener listener) {
         return with(builder -> builder.listener = Objects.requireNonNull(listener, "listener"));
     }
 
-    /** {@return the length in bytes up to which a value lies in a segment; longer ones become blobs; default 16 MiB} */
+    /** {@return the length in bytes above which a value is stored as a blob; default 16 MiB} */
     public int blobThreshold() {
         return blobThreshold;
     }
 
     /**
-     * Sets up to which length a value lies in a segment, with its key. A longer one becomes a blob: a file of its own,
-     * which a merge never copies, and which is forced with each put whatever its durability. Values that stand in the
-     * store already stay as they are.
+     * Sets the maximum length of a value that is stored in a segment, next to its key. A longer value becomes a blob: a
+     * separate file that merges never copy, and that is fsynced on every put regardless of durability. Existing values
+     * are unaffected.
      *
-     * <p>A lower threshold keeps merges from copying large values again and again; a file for each takes longer to
-     * write than a record, from about 1 MiB on hardly so. Asynchronous puts and batches write no blobs: their values
-     * lie in segments, whatever the threshold.
+     * <p>A lower threshold keeps merges from repeatedly copying large values. Writing a file is slower than appending a
+     * record, but the difference is small from about 1 MiB on. Asynchronous puts and batches never create blobs: their
+     * values are stored in segments regardless of the threshold.
      *
-     * @param bytes 0 to 16 MiB, {@link Stave#MAX_VALUE_LENGTH}, which is the default; less than 64 KiB is for tests
+     * @param bytes 0 to 16 MiB ({@link Stave#MAX_VALUE_LENGTH}), which is the default. Values below 64 KiB are meant
+     *     for tests
      * @return a copy with this setting
      * @throws IllegalArgumentException if out of range
      */
@@ -331,14 +330,14 @@ public final class Options {
         return with(builder -> builder.blobThreshold = bytes);
     }
 
-    /** {@return the length in bytes of the chunks of a new blob; default 8 MiB} */
+    /** {@return the chunk length of new blobs, in bytes; default 8 MiB} */
     public int blobChunkLength() {
         return blobChunkLength;
     }
 
     /**
-     * Sets the length of the chunks of a new blob. Each has a checksum: so a chunk is what is read at least, and what a
-     * reader or writer has in memory; an upload is sent again by chunks.
+     * Sets the chunk length of new blobs. Each chunk has its own checksum, which makes it the smallest unit that is
+     * read, buffered by a reader or writer, or resent in an upload.
      *
      * @param bytes 512 bytes to 64 MiB; default 8 MiB
      * @return a copy with this setting
@@ -351,18 +350,18 @@ public final class Options {
         return with(builder -> builder.blobChunkLength = bytes);
     }
 
-    /** {@return how long after its beginning an upload may be resumed; default 7 days} */
+    /** {@return how long an upload remains resumable after it began; default 7 days} */
     public Duration uploadLifetime() {
         return uploadLifetime;
     }
 
     /**
-     * Sets how long after its beginning an upload may be resumed. One that is older, by {@link #clock()}, and not open
-     * is given up at the next open of the store or the next {@link Stave#beginUpload}.
+     * Sets how long an upload remains resumable after it began, by {@link #clock()}. Older uploads that are not open
+     * are discarded when the store is next opened or {@link Stave#beginUpload} is next called.
      *
-     * @param lifetime the longest time; default 7 days
+     * @param lifetime the maximum age; default 7 days
      * @return a copy with this setting
-     * @throws IllegalArgumentException if it is negative
+     * @throws IllegalArgumentException if the lifetime is negative
      */
     public Options uploadLifetime(Duration lifetime) {
         if (lifetime.isNegative()) {
@@ -371,21 +370,25 @@ public final class Options {
         return with(builder -> builder.uploadLifetime = lifetime);
     }
 
-    /** {@return how long deletes stay for those who follow the store; null, the default, is a day if anybody does} */
+    /**
+     * {@return the tombstone retention for the change feed, or null for the default: one day while the feed is in use}
+     */
     public @Nullable Duration keepChanges() {
         return keepChanges;
     }
 
     /**
-     * Sets how long merges keep deletes, and what is left of values that have expired, for those who follow the
-     * {@linkplain Stave#changes(byte[]) changes} of the store: so long a reader may be away. Each takes 20 bytes and
-     * the length of its key. If this is not set, they stay for a day, but only while somebody follows the store in this
-     * process, and for a day after. So set it where only other processes follow. While the disk is nearly full nothing
-     * is kept, and readers are told.
+     * Sets how long merges retain tombstones, including those of expired values, for the
+     * {@linkplain Stave#changes(byte[]) change feed}. This is how long a consumer can be offline without losing
+     * changes. Each tombstone takes 20 bytes plus its key.
      *
-     * @param time the time; zero to keep nothing
+     * <p>By default retention is one day, but it is active only while the feed is used in this process and for one day
+     * afterwards. Set it explicitly if all consumers are in other processes. Retention is suspended while the disk is
+     * nearly full, and consumers are notified of the loss.
+     *
+     * @param time the retention period; zero to retain nothing
      * @return a copy with this setting
-     * @throws IllegalArgumentException if it is negative
+     * @throws IllegalArgumentException if the period is negative
      * @since 0.2
      */
     public Options keepChanges(Duration time) {

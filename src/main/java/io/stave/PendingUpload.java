@@ -4,13 +4,13 @@ import java.time.Instant;
 import java.util.Arrays;
 
 /**
- * An upload that was begun and neither committed nor aborted, as {@link Stave#uploads()} lists it.
+ * An upload that has been neither committed nor aborted, as listed by {@link Stave#uploads()}.
  *
- * @param id for {@link Stave#resumeUpload(long)}
- * @param key whose value it is to be; not copied on the way in or out
- * @param begun when
- * @param chunks how many chunks have arrived
- * @param bytes how many bytes
+ * @param id the id to pass to {@link Stave#resumeUpload(long)}
+ * @param key the key that the value will be stored under; the array is not copied
+ * @param begun when the upload began
+ * @param chunks the number of chunks received
+ * @param bytes the number of bytes received
  * @since 0.1
  */
 public record PendingUpload(long id, byte[] key, Instant begun, int chunks, long bytes) {
@@ -30,7 +30,7 @@ public record PendingUpload(long id, byte[] key, Instant begun, int chunks, long
         return Long.hashCode(id);
     }
 
-    /** {@return all but the contents of the key, which may be secret} */
+    /** {@return all components except the contents of the key, which may be sensitive} */
     @Override
     public String toString() {
         return "PendingUpload[id=" + id + ", key=" + key.length + " bytes, begun=" + begun + ", chunks=" + chunks

@@ -9,9 +9,9 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys between two bounds, in the order of their unsigned bytes: a key comes before all that begin with it.
- * {@link StaveReader#range} and {@link StaveReader#prefix} give those of a store, {@link Snapshot#range} and
- * {@link Snapshot#prefix} those of a snapshot.
+ * The keys between two bounds, in unsigned lexicographic order: a key sorts before all keys that it is a prefix of.
+ * Obtained from {@link StaveReader#range} or {@link StaveReader#prefix} for a store, and from {@link Snapshot#range} or
+ * {@link Snapshot#prefix} for a snapshot.
  *
  * <pre>{@code
  * try (Range.Cursor<Entry> users = store.prefix("user/".getBytes(UTF_8)).entries()) {
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p><b>Pages.</b> {@link #after} goes on behind the last key of the page before. Nothing has to stay open in between,
- * and the store may have changed, or have been opened again.
+ * <p><b>Pagination.</b> {@link #after} continues from the last key of the previous page. Nothing needs to stay open
+ * between pages, and the store may change or even be reopened.
  *
  * <pre>{@code
  * try (Range.Cursor<byte[]> keys = store.prefix(prefix).after(lastKey).keys()) {
@@ -30,23 +30,24 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p><b>What a walk sees.</b> Over a snapshot, exactly what that holds. Over a store, each key as it is when the cursor
- * comes to it: a key that is there during the whole walk is shown once, one that is put or deleted meanwhile may be
- * shown or not, and no key is shown twice. Batches may be seen in part.
+ * <p><b>Consistency.</b> A scan of a snapshot returns exactly the snapshot's contents. A scan of a store is weakly
+ * consistent and reads each key when the cursor reaches it: a key that exists throughout the scan is returned, one that
+ * is put or deleted concurrently may or may not be, and no key is returned twice. A concurrent batch may be seen in
+ * part.
  *
- * <p>A range is immutable, reads nothing by itself, and may be used by any number of threads.
+ * <p>A range is immutable and thread-safe, and does no I/O itself.
  *
- * <p>Not meant to be implemented outside this library: releases add methods.
+ * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *
  * @since 0.2
  */
 public interface Range {
 
     /**
-     * Leaves out all up to a key, in the order of this range: {@code range.after(key)} has the larger ones, and
-     * {@code range.descending().after(key)} the smaller ones.
+     * Skips all keys up to and including the given one, in this range's order. {@code range.after(key)} contains the
+     * larger keys, and {@code range.descending().after(key)} the smaller ones.
      *
-     * @param key the last key that is left out; it need not exist
+     * @param key the last key to skip; it need not exist
      * @return the rest of this range
      */
     Range after(byte[] key);
@@ -55,69 +56,68 @@ public interface Range {
     Range descending();
 
     /**
-     * Walks over the keys. Values are not read, but for those that have an expiry.
+     * Opens a cursor over the keys. Only values that have an expiry are read.
      *
-     * @return a cursor before the first key, to be closed by the caller
+     * @return a cursor positioned before the first key, which the caller must close
      */
     Cursor<byte[]> keys();
 
     /**
-     * Walks over the entries.
+     * Opens a cursor over the entries.
      *
-     * @return a cursor before the first entry, to be closed by the caller
+     * @return a cursor positioned before the first entry, which the caller must close
      */
     Cursor<Entry> entries();
 
     /**
-     * A walk over a range, at the pace of its caller. For one thread at a time. What it hands out are copies, and the
-     * caller's.
+     * An iterator over a range. It returns copies, which the caller owns. Not thread-safe.
      *
-     * <p><b>Damage.</b> Where a value cannot be read, {@code hasNext} and {@code next} throw what
-     * {@link StaveReader#getEntry(byte[])} throws, a {@link CorruptionException} for instance; so they do each time
-     * they are called again. {@link #skipDamage()} goes on with the next key. Where the keys themselves cannot be read,
-     * they throw {@link StoreIOException}, and read again when they are called again.
+     * <p><b>Errors.</b> If a value cannot be read, {@code hasNext} and {@code next} throw the same exception as
+     * {@link StaveReader#getEntry(byte[])}, such as {@link CorruptionException}, and keep throwing it until
+     * {@link #skipDamage()} moves to the next key. If the keys themselves cannot be read, they throw
+     * {@link StoreIOException}, and the next call retries.
      *
-     * @param <T> what it walks over: keys or entries
+     * @param <T> the element type: key or entry
      * @since 0.2
      */
     interface Cursor<T> extends Iterator<T>, AutoCloseable, Iterable<T> {
 
-        /** {@return whether there is another one} */
+        /** {@return whether there is another key or entry} */
         @Override
         boolean hasNext();
 
         /**
-         * Moves on.
+         * Advances the cursor.
          *
          * @return the next key or entry
-         * @throws NoSuchElementException if there is none
+         * @throws NoSuchElementException if the cursor is exhausted
          */
         @Override
         T next();
 
         /**
-         * Leaves out what the last call could not read.
+         * Skips the data that the previous call could not read.
          *
-         * @return the key that is left out; or null if it is not known which keys are, because a segment is damaged
-         *     that has no hint: then those that only the rest of it holds are
-         * @throws IllegalStateException if the last call has met no damage
+         * @return the skipped key, or null if the keys are unknown because a segment without a hint is corrupt. In that
+         *     case, keys found only in the rest of that segment are skipped
+         * @throws IllegalStateException if the previous call did not encounter damage
          */
         byte @Nullable [] skipDamage();
 
-        /** {@return this cursor, for a loop; it can be walked over once, and the caller still closes it} */
+        /** {@return this cursor, for use in a for-each loop} It can be iterated only once and must still be closed. */
         @Override
         default Iterator<T> iterator() {
             return this;
         }
 
-        /** {@return the rest as a stream, in this order; closing the stream closes this cursor} */
+        /** {@return the remaining elements as an ordered stream; closing the stream closes this cursor} */
         default Stream<T> stream() {
             int kind = Spliterator.ORDERED | Spliterator.NONNULL;
             return StreamSupport.stream(Spliterators.spliteratorUnknownSize(this, kind), false)
                     .onClose(this::close);
         }
 
-        /** Ends the walk: other calls throw {@link IllegalStateException} from now on. Closing again does nothing. */
+        /** Closes the cursor, after which other methods throw {@link IllegalStateException}. Idempotent. */
         @Override
         void close();
     }

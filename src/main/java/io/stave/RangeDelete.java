@@ -2,17 +2,17 @@ package io.stave;
 
 import org.jspecify.annotations.Nullable;
 
-/** Deletes the keys of a range in batches, as {@link Stave#deleteRange(byte[], byte[], WriteOptions)} says. */
+/** Implements {@link Stave#deleteRange(byte[], byte[], WriteOptions)} as a series of batches. */
 final class RangeDelete {
 
-    /** So many bytes of deletes make one batch: writers of other keys hardly notice. */
-    private static final int BYTES_TOGETHER = 64 * 1024;
+    /** Size of each batch, small enough that other writers are barely delayed. */
+    private static final int BATCH_BYTES = 64 * 1024;
 
-    private static final WriteOptions UNFORCED = WriteOptions.defaults().durability(Durability.OS);
+    private static final WriteOptions UNSYNCED = WriteOptions.defaults().durability(Durability.OS);
 
     private RangeDelete() {}
 
-    /** Returns how many keys there were. The last batch alone is forced, which makes those before it durable too. */
+    /** Returns the number of keys deleted. Only the last batch is synced, which also makes the earlier ones durable. */
     static long run(Stave store, Range range, WriteOptions options) {
         Durability durability = options.durability();
         WriteOptions last = durability == null
@@ -22,8 +22,8 @@ final class RangeDelete {
         Batch batch = new Batch();
         try (Range.Cursor<byte[]> keys = range.keys()) {
             for (byte[] key = next(keys); key != null; key = next(keys)) {
-                if (batch.bytes() >= BYTES_TOGETHER) {
-                    store.apply(batch, UNFORCED);
+                if (batch.bytes() >= BATCH_BYTES) {
+                    store.apply(batch, UNSYNCED);
                     batch.clear();
                 }
                 batch.delete(key);
@@ -34,7 +34,7 @@ final class RangeDelete {
         return deleted;
     }
 
-    /** A damaged value is deleted like any other, if its key is known. */
+    /** A corrupt value is deleted like any other, provided its key is known. */
     private static byte @Nullable [] next(Range.Cursor<byte[]> keys) {
         try {
             return keys.hasNext() ? keys.next() : null;

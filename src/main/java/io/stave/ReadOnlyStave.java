@@ -1,39 +1,37 @@
 package io.stave;
 
 /**
- * A store that is open for reading only, while another process, or this one, may be writing it, merging it, closing it
- * and opening it again. Any number of readers may be open at a time.
+ * A read-only view of a store that a writer, in this process or another, may be concurrently writing, merging, closing
+ * or reopening. Any number of readers can be open at once.
  *
  * <pre>{@code
  * try (ReadOnlyStave store = Stave.openReadOnly(Path.of("data"))) {
  *     byte[] found = store.get(key);        // as of the open
  *     if (store.refresh()) {
- *         found = store.get(key);           // as of now
+ *         found = store.get(key);           // as of the refresh
  *     }
  * }
  * }</pre>
  *
- * <p><b>What it shows.</b> One moment of the store, until {@link #refresh()} moves on to a later one: everything up to
- * some write, and nothing behind it. That write and all before it were forced to stable storage, whatever the writer's
- * {@link Durability}, so no crash takes back what a reader has seen. How recent the moment is depends on the writer:
+ * <p><b>Consistency.</b> A reader sees a fixed point in time, meaning every write up to some version and none after it,
+ * until {@link #refresh()} advances it. It sees only fsynced writes, whatever the writer's {@link Durability}, so a
+ * crash never undoes what it has read. How far a refresh lags behind depends on the writer:
  *
  * <ul>
- *   <li>The last write of one that is idle is shown within a second, in every mode.
- *   <li>While writes go on, the last group is shown once another one follows. What is not {@link Durability#SYNC} is
- *       shown once it is forced, some 5 seconds later at the latest.
- *   <li>When nobody writes the store, all is shown that opening it for writing would find, also after a crash.
+ *   <li>An idle writer's last write becomes visible within a second, in every mode.
+ *   <li>A busy writer's latest group of writes becomes visible when the next group follows. Writes that are not
+ *       {@link Durability#SYNC} become visible once they are fsynced, within about five seconds.
+ *   <li>With no writer, a reader sees everything that opening for writing would recover, even after a crash.
  * </ul>
  *
- * <p><b>What it leaves alone.</b> It keeps no lock, creates, changes and deletes nothing in the directory, which may
- * lie on a file system that is mounted for reading only, and never makes the writer wait. The memory of the keydir
- * comes from a file without a name in the directory for temporary files. Segments that a merge of the writer's deletes
- * stay readable for this reader; their disk space is given back when it has moved on.
+ * <p><b>Isolation.</b> A reader holds no lock, never blocks the writer, and does not modify the directory, which may be
+ * on a read-only file system. Its keydir is backed by an unlinked file in the temporary directory. Segments that the
+ * writer's merges delete remain readable, and their disk space is freed once the reader has refreshed past them.
  *
- * <p><b>Threads.</b> All methods may be called by any number of threads at a time. Reads wait for nothing, not for a
- * refresh either (I11). A refresh becomes visible to all threads at one moment: none sees a part of it. An interrupt
- * harms nothing, and the interrupt flag stays set (I13).
+ * <p><b>Threads.</b> All methods are thread-safe. Reads never block, not even during a refresh (I11), and a refresh
+ * becomes visible to all threads atomically. Interrupts are harmless, and the interrupt flag is preserved (I13).
  *
- * <p>Not meant to be implemented outside this library: releases add methods.
+ * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *
  * @see Stave#openReadOnly(java.nio.file.Path)
  * @since 0.1
@@ -41,59 +39,56 @@ package io.stave;
 public interface ReadOnlyStave extends StaveReader {
 
     /**
-     * Moves on to the latest moment there is: everything that the writer has left the proof of a force of before this
-     * call is shown when it returns. Costs a look at two files if there is nothing new, and reads only what is new if
-     * the writer has only written. If a merge has replaced segments since, or so much is new that it costs less, the
-     * keydir is loaded afresh: that takes as long as an open, and until it is done the memory of two keydirs.
+     * Advances to the latest durable state. On return, every write that the writer had marked as fsynced before the
+     * call is visible. If nothing has changed, this only checks two files; if the writer has only appended, it reads
+     * just the new records. If a merge has replaced segments, or so much is new that reloading is cheaper, the keydir
+     * is rebuilt, which takes as long as an open and temporarily needs memory for two keydirs.
      *
-     * <p>If it throws, the store goes on showing the moment it showed, and may be refreshed again. One refresh runs at
-     * a time; a second one waits for the first.
+     * <p>If this method throws, the reader keeps its previous state and can be refreshed again. Concurrent refreshes
+     * run one at a time.
      *
-     * @return false if there was nothing new; true if there was, or the keydir was loaded afresh
-     * @throws CorruptionException if something that was forced is damaged or missing, or the directory holds another
-     *     store now
-     * @throws FormatVersionException if a newer Stave has written the store meanwhile
-     * @throws StoreIOException if a file cannot be read, there is no memory, or the writer's merges replaced segments
-     *     time and again while they were being opened
+     * @return true if there were new writes or the keydir was rebuilt; false if nothing has changed
+     * @throws CorruptionException if fsynced data is corrupt or missing, or the directory now holds a different store
+     * @throws FormatVersionException if a newer release of Stave has since written to the store
+     * @throws StoreIOException if a file cannot be read, memory cannot be allocated, or merges kept replacing segments
+     *     while they were being opened
      */
     boolean refresh();
 
     /**
-     * The version of the latest write among those shown: all writes with smaller versions are shown too. Never
-     * decreases. Whoever was told the version of a write can wait for it here, refreshing now and then. A delete alone
-     * may have a larger version and be shown nevertheless, after a merge has removed all traces of it.
+     * Returns the version of the latest visible write. All writes with lower versions are visible too, and the result
+     * never decreases. To wait for a particular write, refresh until this reaches its version. A delete with a higher
+     * version may already be in effect if a merge has removed all traces of it.
      *
      * @return the version, or {@link Stave#NO_VERSION} if the store was empty
      */
     long version();
 
     /**
-     * Shows every record of the moment that is shown now, in the order of the disk: the newest of each key, and those
-     * that merges will give back. Reads every segment from its first byte to its last and verifies each record. A
-     * refresh, and the close, wait for it; reads do not.
+     * Visits every record of the current state in disk order, both live and dead. Reads each segment in full and
+     * verifies every record. Blocks {@link #refresh()} and {@link #close()}, but not reads.
      *
-     * @param visitor is called on this thread, and must neither refresh nor close this reader. What it throws ends the
-     *     walk and reaches the caller
-     * @throws CorruptionException if a record does not verify and the visitor does not mind
+     * @param visitor called on this thread; must not refresh or close this reader. An exception from it ends the walk
+     *     and propagates to the caller
+     * @throws CorruptionException if a record fails verification and the visitor does not override
      *     {@link StoredRecord.Visitor#damaged}
      * @throws StoreIOException if a file cannot be read
      */
     void walk(StoredRecord.Visitor visitor);
 
     /**
-     * Tells what {@link Stave#merge()} would do if the store were opened for writing now. Where values expire it reads
-     * the store, to find those that have.
+     * Computes what {@link Stave#merge()} would do if the store were opened for writing now. If the store has expiring
+     * values, it is read to find those that have expired.
      *
-     * @return the plan; nothing is changed
+     * @return the plan; the store is not modified
      * @throws StoreIOException if a file cannot be read
      */
     MergePlan planMerge();
 
     /**
-     * Ends the reading: refuses new calls, waits for a refresh that is under way, and gives the memory back. Closing
-     * again does nothing.
+     * Closes this reader: rejects new calls, waits for any refresh in progress, and frees its memory. Idempotent.
      *
-     * @throws StoreIOException if a file cannot be closed; the reader is closed nevertheless
+     * @throws StoreIOException if a file cannot be closed; the reader is closed regardless
      */
     @Override
     void close();

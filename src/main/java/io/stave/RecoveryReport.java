@@ -6,27 +6,25 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What opening the store found and did. All figures are of that one open and never change afterwards.
+ * What was found and done when the store was opened. The values describe that one open and never change.
  *
- * @param duration time from the call of {@code open} to its return
- * @param created whether there was no store and a new one was made
- * @param clean whether the store had been closed properly, so that nothing had to be recovered; true for a new one
- * @param segments segments in the store when it was opened
- * @param keydirRestored whether the keydir was used that the last {@link Stave#close} had left behind, so that no hint
- *     was read
- * @param keydirRejected why that one could not be used though it ought to be there, so that hints were read instead;
- *     null if it was used, or there was none to be
- * @param segmentsFromHints segments whose keys were read from their hint
- * @param segmentsScanned segments whose keys were read from the segment itself, for want of a good hint
- * @param segmentsSealed segments that were not sealed when the last process ended, and are now
- * @param bytesScanned bytes of segments that were read
- * @param recordsRecovered records that are the newest of their key and not a tombstone: the keys of the store, with
- *     those that have expired
- * @param hintsRejected hints that were missing or could not be used, so that their segments were scanned; none where
- *     the keydir was restored, which needs no hint
- * @param cuts torn tails that were cut off
- * @param droppedSegments file names of unsealed segments dropped as a whole, for an earlier one was torn
- * @param strayFilesDeleted names of files that belonged to no live segment, as an unfinished merge leaves them
+ * @param duration the elapsed time of the {@code open} call
+ * @param created whether a new store was created
+ * @param clean whether the store had been closed cleanly and needed no recovery; true for a new store
+ * @param segments the number of segments at the time of opening
+ * @param keydirRestored whether the keydir saved by the last {@link Stave#close} was used, so that no hints were read
+ * @param keydirRejected why the saved keydir could not be used and hints were read instead; null if it was used or none
+ *     was expected
+ * @param segmentsFromHints segments whose keys were loaded from their hint
+ * @param segmentsScanned segments that were scanned because they had no valid hint
+ * @param segmentsSealed segments that the previous process left unsealed and that recovery sealed
+ * @param bytesScanned bytes read from segments
+ * @param recordsRecovered the number of keys whose latest record is a put, including expired ones
+ * @param hintsRejected missing or unusable hints, whose segments were scanned; empty if the keydir was restored
+ * @param cuts torn tails that were truncated
+ * @param droppedSegments file names of unsealed segments that were dropped because an earlier segment was torn
+ * @param strayFilesDeleted names of deleted files that belonged to no live segment, such as the output of an
+ *     interrupted merge
  * @since 0.1
  */
 public record RecoveryReport(
@@ -46,7 +44,7 @@ public record RecoveryReport(
         List<String> droppedSegments,
         List<String> strayFilesDeleted) {
 
-    /** Copies the lists. */
+    /** Makes immutable copies of the lists. */
     public RecoveryReport {
         Objects.requireNonNull(duration, "duration");
         hintsRejected = List.copyOf(hintsRejected);
@@ -56,14 +54,15 @@ public record RecoveryReport(
     }
 
     /**
-     * A hint that could not be used. Hints are advice: the segment was scanned instead, and nothing is lost.
+     * A hint file that could not be used. Hints only speed up opening: the segment was scanned instead, and no data was
+     * lost.
      *
-     * @param fileName name of the hint
-     * @param reason what is wrong with it
+     * @param fileName name of the hint file
+     * @param reason why it was rejected
      * @since 0.1
      */
     public record RejectedHint(String fileName, String reason) {
-        /** Rejects null. */
+        /** Rejects null components. */
         public RejectedHint {
             Objects.requireNonNull(fileName, "fileName");
             Objects.requireNonNull(reason, "reason");
@@ -71,17 +70,17 @@ public record RecoveryReport(
     }
 
     /**
-     * The tail of a segment that was cut off, because it was not known to be durable and does not verify (I4). It held
-     * no write that {@link Durability#SYNC} had acknowledged, unless the disk itself damaged the last group of writes.
+     * A segment tail that was truncated because it failed verification and was not known to be durable (I4). It held no
+     * write acknowledged under {@link Durability#SYNC}, unless the disk itself corrupted the last group of writes.
      *
      * @param fileName name of the segment
-     * @param offset length of the segment after the cut, in bytes
-     * @param bytesDropped bytes behind it, without the zeros that the file was extended with
-     * @param reason what ended the readable part
+     * @param offset length of the segment after truncation, in bytes
+     * @param bytesDropped bytes removed, excluding preallocated zeros
+     * @param reason why the valid data ended there
      * @since 0.1
      */
     public record Cut(String fileName, long offset, long bytesDropped, String reason) {
-        /** Rejects null. */
+        /** Rejects null components. */
         public Cut {
             Objects.requireNonNull(fileName, "fileName");
             Objects.requireNonNull(reason, "reason");
@@ -89,9 +88,9 @@ public record RecoveryReport(
     }
 
     /**
-     * Tells the story to a human: one line, and one more for each thing out of the ordinary.
+     * Returns a human-readable report: a summary line, followed by one line per anomaly.
      *
-     * @return lines separated by {@code \n}, without one at the end
+     * @return lines separated by {@code \n}, without a trailing newline
      */
     public String describe() {
         if (created) {

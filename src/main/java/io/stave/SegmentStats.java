@@ -3,22 +3,20 @@ package io.stave;
 import java.util.Objects;
 
 /**
- * One segment, as it was at some moment. Its bytes are live, dead, or tombstones; a small rest is the header of the
- * file and the sync markers of its forces.
+ * Point-in-time statistics of one segment. Apart from the file header, its bytes are live, dead or tombstones.
  *
- * @param id the segment's number; larger is newer as a file, which says nothing of the records inside
- * @param fileName name of its file, in the store's directory
- * @param state whether it is still written to
- * @param length length in bytes up to the last record
- * @param liveBytes bytes of records that are the newest put of their key and were not found to have expired
- * @param deadBytes bytes that nothing refers to: puts that were overwritten or deleted or have expired, and the 20
- *     bytes that record a sync; what a merge reclaims
- * @param expiredBytes those of the dead bytes that are puts which have expired: they become dead when a sweep finds
+ * @param id the id of the segment. A higher id means a newer file, but not necessarily newer records
+ * @param fileName name of the segment within the store's directory
+ * @param state whether the segment is still being written
+ * @param length length in bytes up to the end of the last record
+ * @param liveBytes bytes of puts that are the latest record of their key and are not known to have expired
+ * @param deadBytes bytes that a merge can reclaim: overwritten, deleted or expired puts, and 20-byte sync markers
+ * @param expiredBytes the part of {@code deadBytes} that is expired puts, which count as dead once a sweep has found
  *     them
- * @param tombstoneBytes bytes of tombstones: a merge drops those that nothing needs any more
- * @param damaged whether a record in it failed to verify, so that a merge keeps the segment
- * @param minVersion smallest version in it, or {@link Stave#NO_VERSION} if it holds no record
- * @param maxVersion largest version in it, or {@link Stave#NO_VERSION} if it holds no record
+ * @param tombstoneBytes bytes of tombstones; a merge drops those that are no longer needed
+ * @param damaged whether a record failed verification, in which case merges keep the segment
+ * @param minVersion the lowest version in the segment, or {@link Stave#NO_VERSION} if it has no records
+ * @param maxVersion the highest version in the segment, or {@link Stave#NO_VERSION} if it has no records
  * @since 0.1
  */
 public record SegmentStats(
@@ -34,17 +32,17 @@ public record SegmentStats(
         long minVersion,
         long maxVersion) {
 
-    /** Rejects null. */
+    /** Rejects null components. */
     public SegmentStats {
         Objects.requireNonNull(fileName, "fileName");
         Objects.requireNonNull(state, "state");
     }
 
-    /** Whether a segment is still written to. */
+    /** Whether a segment is still being written. */
     public enum State {
-        /** The one that writes are appended to. */
+        /** Writes are appended to this segment. */
         ACTIVE,
-        /** Complete and never written again. */
+        /** The segment is complete and immutable. */
         SEALED
     }
 }

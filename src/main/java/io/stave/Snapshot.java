@@ -14,7 +14,8 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One moment of a store, to be walked over while writes and merges go on: {@link Stave#snapshot()} opens it.
+ * A consistent point-in-time view of a store that can be read while writes and merges continue. Obtained from
+ * {@link Stave#snapshot()}.
  *
  * <pre>{@code
  * try (Snapshot snapshot = store.snapshot();
@@ -23,44 +24,42 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p><b>What it sees.</b> Exactly the writes that were published when it was opened: those with versions up to
- * {@link #version()}, batches as a whole, and of values that expire those that had not expired at {@link #time()}.
- * Nothing that is written, deleted, expired or merged later changes it. The order of a walk is that of the segments on
- * the disk, not that of the keys, and the same each time.
+ * <p><b>Contents.</b> A snapshot contains exactly the writes that were visible when it was opened: all versions up to
+ * {@link #version()}, whole batches only, and no values that had expired by {@link #time()}. Later writes, deletes,
+ * expirations and merges do not affect it. Its cursors iterate in disk order, not key order, and that order is
+ * repeatable.
  *
- * <p><b>What it costs.</b> Opening takes time in proportion to the number of segments, and waits for at most the group
- * of writes that is being committed. While it is open it takes memory outside the heap for each key that is
- * overwritten, deleted or removed by its expiry, once a key and snapshot: 28 to 35 bytes from 100,000 keys on, up to 52
- * bytes from 1,000 on, up to 52,000 bytes in all for fewer, and none for keys that do not change.
- * {@link Options#snapshotBytes()} is the limit. On the disk it keeps the segments that merges replace meanwhile:
- * {@link #pinnedBytes()}. So close it soon.
+ * <p><b>Cost.</b> Opening takes time proportional to the number of segments, and waits at most for the group of writes
+ * being committed. Each open snapshot uses off-heap memory, up to {@link Options#snapshotBytes()}, for every key that
+ * is subsequently overwritten, deleted or expired: 28 to 35 bytes per key from 100,000 keys on, up to 52 bytes per key
+ * from 1,000 on, and up to 52,000 bytes in total below that. Unchanged keys cost nothing. A snapshot also keeps merged
+ * segments from being deleted (see {@link #pinnedBytes()}), so close it promptly.
  *
- * <p><b>Its end.</b> {@link #close()} frees what it holds; so does the close of the store. One that outgrows its limit
- * ends by itself, and nothing else is concerned: from then on it throws {@link SnapshotOverflowException}. One that the
- * collector finds unclosed is freed and reported, as a warning of the logger {@code io.stave} with the place where it
- * was opened.
+ * <p><b>Lifecycle.</b> Closing the snapshot or the store releases its resources. A snapshot that exceeds its memory
+ * limit is invalidated, without affecting anything else. One that is garbage-collected without being closed is
+ * released, and a warning with the place where it was opened goes to the {@code io.stave} logger.
  *
- * <p><b>Threads.</b> Any number of threads may use a snapshot at a time, each with cursors of its own.
+ * <p><b>Threads.</b> A snapshot is thread-safe, but each thread needs its own cursors.
  *
- * <p><b>Exceptions.</b> After {@code close} every method but {@code close}, {@code version} and {@code time} throws
- * {@link SnapshotClosedException}, after the close of the store {@link StoreClosedException}, and after an overflow
- * {@link SnapshotOverflowException}; so do those of its cursors.
+ * <p><b>Exceptions.</b> All methods of a snapshot and its cursors, except {@code close}, {@code version} and
+ * {@code time}, throw {@link SnapshotClosedException} once the snapshot is closed, {@link StoreClosedException} once
+ * the store is closed, and {@link SnapshotOverflowException} once the memory limit has been exceeded.
  *
- * <p>Not meant to be implemented outside this library: releases add methods.
+ * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *
  * @since 0.1
  */
 public interface Snapshot extends AutoCloseable {
 
-    /** {@return the largest version that it sees: every write up to this one and none after it; 0 if there was none} */
+    /** {@return the version up to which writes are included, or 0 if there were none} */
     long version();
 
-    /** {@return what the clock of the store said when it was opened, which decides what has expired} */
+    /** {@return the store's clock time when this snapshot was opened, which determines what has expired} */
     Instant time();
 
     /**
-     * {@return the value that a key has in this snapshot, in a new array, or null if the key is absent} Costs what
-     * {@link #getEntry} costs.
+     * {@return the value of a key in this snapshot, in a new array, or null if the key is absent} Has the same cost as
+     * {@link #getEntry}.
      *
      * @param key the key, 1 to {@value Stave#MAX_KEY_LENGTH} bytes
      * @since 0.2
@@ -71,175 +70,170 @@ public interface Snapshot extends AutoCloseable {
     }
 
     /**
-     * Returns the entry of a key as this snapshot has it. Finds it as {@link #range} does, which costs more than a read
-     * of the store: a look into each segment, and the first time the keys of some are sorted.
+     * Returns the entry of a key in this snapshot. The lookup works like {@link #range} and is slower than reading from
+     * the store: it probes every segment, and the first call may have to sort the keys of some.
      *
      * @param key the key, 1 to {@value Stave#MAX_KEY_LENGTH} bytes
-     * @return its entry, or null if the key is absent
+     * @return the entry, or null if the key is absent
      * @since 0.2
      */
     default @Nullable Entry getEntry(byte[] key) {
-        throw new UnsupportedOperationException("this snapshot does not find single keys");
+        throw new UnsupportedOperationException("this snapshot does not support point lookups");
     }
 
-    /** {@return the keys, from the beginning: {@link #keys(byte[], Position)} without prefix} */
+    /** {@return a cursor over all keys} See {@link #keys(byte[], Position)}. */
     default Cursor<byte[]> keys() {
         return keys(new byte[0]);
     }
 
     /**
-     * Walks over the keys with a prefix, from the beginning.
+     * Opens a cursor over the keys that have a prefix, from the beginning.
      *
-     * @param prefix what the keys begin with; empty for all
-     * @return a cursor, to be closed by the caller
+     * @param prefix the prefix; empty for all keys
+     * @return a cursor, which the caller must close
      */
     default Cursor<byte[]> keys(byte[] prefix) {
         return keys(prefix, Position.START);
     }
 
     /**
-     * Walks over the keys with a prefix. Reads only the hint of a segment where there is one, about 36 bytes for a key
-     * of 16; the values are not touched. The newest segments are read whole.
+     * Opens a cursor over the keys that have a prefix. For a segment with a hint file it reads only the hint, about 36
+     * bytes per 16-byte key, and no values. The newest segments are read in full.
      *
-     * @param prefix what the keys begin with; empty for all. Filters what is walked over, and makes no walk shorter
-     * @param from where to begin: a position that a cursor of this snapshot has given, over keys or entries
-     * @return a cursor, to be closed by the caller
-     * @throws IllegalArgumentException if {@code from} is no position in this snapshot
+     * @param prefix the prefix; empty for all keys. It filters the results but does not shorten the scan
+     * @param from the position to start at, from any key or entry cursor of this snapshot
+     * @return a cursor, which the caller must close
+     * @throws IllegalArgumentException if {@code from} is not a position in this snapshot
      */
     Cursor<byte[]> keys(byte[] prefix, Position from);
 
-    /** {@return the entries, from the beginning: {@link #entries(byte[], Position)} without prefix} */
+    /** {@return a cursor over all entries} See {@link #entries(byte[], Position)}. */
     default Cursor<Entry> entries() {
         return entries(new byte[0]);
     }
 
     /**
-     * Walks over the entries whose keys have a prefix, from the beginning.
+     * Opens a cursor over the entries whose keys have a prefix, from the beginning.
      *
-     * @param prefix what the keys begin with; empty for all
-     * @return a cursor, to be closed by the caller
+     * @param prefix the prefix; empty for all keys
+     * @return a cursor, which the caller must close
      */
     default Cursor<Entry> entries(byte[] prefix) {
         return entries(prefix, Position.START);
     }
 
     /**
-     * Walks over the entries whose keys have a prefix. Reads every segment from its first byte to its last, in the
-     * order of the file, and verifies each record. Values that lie in blobs are read whole: where one is longer than an
-     * array can be, {@link ValueTooLargeException} is thrown, and {@link Cursor#skipDamage()} goes on behind it as
-     * behind damage. So it does where the file of one value cannot be read, or is of a newer format.
+     * Opens a cursor over the entries whose keys have a prefix. It reads every segment sequentially and verifies each
+     * record. Blobs are read in full, and one that is too long for an array causes a {@link ValueTooLargeException}.
+     * {@link Cursor#skipDamage()} skips such a blob, as well as one whose file is unreadable or has a newer format.
      *
-     * @param prefix what the keys begin with; empty for all. Filters what is walked over, and makes no walk shorter
-     * @param from where to begin: a position that a cursor of this snapshot has given, over keys or entries
-     * @return a cursor, to be closed by the caller
-     * @throws IllegalArgumentException if {@code from} is no position in this snapshot
+     * @param prefix the prefix; empty for all keys. It filters the results but does not shorten the scan
+     * @param from the position to start at, from any key or entry cursor of this snapshot
+     * @return a cursor, which the caller must close
+     * @throws IllegalArgumentException if {@code from} is not a position in this snapshot
      */
     Cursor<Entry> entries(byte[] prefix, Position from);
 
     /**
-     * The keys between two bounds, in the order of their unsigned bytes: what {@link StaveReader#range} is to a store.
+     * Returns the keys of this snapshot between two bounds, in the same order as {@link StaveReader#range}.
      *
-     * @param from the smallest key, if it exists; null to begin with the first there is
-     * @param to the key to end before; null to end with the last there is
-     * @return them, to be walked over in either direction; none if {@code to} is not larger than {@code from}
+     * @param from the inclusive lower bound, or null for none
+     * @param to the exclusive upper bound, or null for none
+     * @return the range, which can be iterated in either direction; empty unless {@code to} is greater than
+     *     {@code from}
      * @since 0.2
      */
     default Range range(byte @Nullable [] from, byte @Nullable [] to) {
-        throw new UnsupportedOperationException("this snapshot does not show its keys in order");
+        throw new UnsupportedOperationException("this snapshot does not support range scans");
     }
 
     /**
-     * The keys that begin with some bytes, in the order of their unsigned bytes: what {@link StaveReader#prefix} is to
-     * a store.
+     * Returns the keys of this snapshot that have a prefix, in the same order as {@link StaveReader#prefix}.
      *
-     * @param prefix what the keys begin with; empty for all
-     * @return them, to be walked over in either direction
+     * @param prefix the prefix; empty for all keys
+     * @return the range, which can be iterated in either direction
      * @since 0.2
      */
     default Range prefix(byte[] prefix) {
-        throw new UnsupportedOperationException("this snapshot does not show its keys in order");
+        throw new UnsupportedOperationException("this snapshot does not support range scans");
     }
 
-    /**
-     * {@return the bytes of segments that merges have replaced and that stay on the disk for it; several may share
-     * them}
-     */
+    /** {@return the bytes of merged segments that this snapshot keeps on disk, possibly shared with other snapshots} */
     long pinnedBytes();
 
-    /** {@return the memory outside the heap for what was overwritten since it was opened, in bytes} */
+    /** {@return the off-heap bytes used to track keys that have changed since this snapshot was opened} */
     long undoBytes();
 
-    /** Frees what it holds, the files of its cursors among it. Closing again does nothing. */
+    /** Releases this snapshot's resources, including the files held by its cursors. Idempotent. */
     @Override
     void close();
 
     /**
-     * A walk over a snapshot, at the pace of its caller. For one thread at a time. What it hands out are copies, and
-     * the caller's. It holds a file open and a window of 1 MiB, or as long as the longest record, outside the heap,
-     * until it is exhausted or closed, or its snapshot is; one over keys alone also up to 16 MiB of heap.
+     * An iterator over a snapshot. It returns copies, which the caller owns. Not thread-safe. Until it is exhausted or
+     * closed, or the snapshot is closed, it holds an open file and an off-heap buffer of 1 MiB, or of the longest
+     * record's size if that is larger. A key cursor also uses up to 16 MiB of heap.
      *
-     * <p><b>Damage.</b> Where a record does not verify, {@code hasNext} and {@code next} throw
-     * {@link CorruptionException}, which names the place; so they do each time they are called again.
-     * {@link #skipDamage()} goes on behind it. They throw {@link StoreIOException} if a file cannot be read; the same
-     * place is read again when they are called again.
+     * <p><b>Errors.</b> If a record fails verification, {@code hasNext} and {@code next} throw a
+     * {@link CorruptionException} with its location, and keep throwing it until {@link #skipDamage()} is called. If a
+     * file cannot be read, they throw {@link StoreIOException}, and the next call retries.
      *
-     * @param <T> what it walks over: keys or entries
+     * @param <T> the element type: key or entry
      * @since 0.1
      */
     interface Cursor<T> extends Iterator<T>, AutoCloseable, Iterable<T> {
 
-        /** {@return whether there is another one; looks for it, and may read for long if few match} */
+        /** {@return whether there is another key or entry} May read for a long time if few keys match. */
         @Override
         boolean hasNext();
 
         /**
-         * Moves on.
+         * Advances the cursor.
          *
          * @return the next key or entry
-         * @throws NoSuchElementException if there is none
+         * @throws NoSuchElementException if the cursor is exhausted
          */
         @Override
         T next();
 
-        /** {@return where a cursor of the same snapshot goes on with what {@code next} would return now} */
+        /** {@return the position of the next element, from which another cursor of the same snapshot can continue} */
         Position position();
 
         /**
-         * Goes on behind the damage that the last call has thrown: at the next record the hint of the segment knows of,
-         * or else at the next segment. What lies between is not shown: find out which keys that may be with
-         * {@link Snapshot#keys()}, which does not touch records where there is a hint.
+         * Skips the damage reported by the previous call, and continues at the next record listed in the segment's
+         * hint, or else at the next segment. To find out which keys may have been skipped, use {@link Snapshot#keys()},
+         * which reads hints instead of records where it can.
          *
-         * @return how many bytes of the segment are left out
-         * @throws IllegalStateException if the last call has not met any damage
+         * @return the number of segment bytes skipped
+         * @throws IllegalStateException if the previous call did not encounter damage
          */
         long skipDamage();
 
-        /** {@return this cursor, for a loop; it can be walked over once, and the caller still closes it} */
+        /** {@return this cursor, for use in a for-each loop} It can be iterated only once and must still be closed. */
         @Override
         default Iterator<T> iterator() {
             return this;
         }
 
-        /** {@return the rest as a stream, in this order; closing the stream closes this cursor} */
+        /** {@return the remaining elements as an ordered stream; closing the stream closes this cursor} */
         default Stream<T> stream() {
             int kind = Spliterator.ORDERED | Spliterator.NONNULL;
             return StreamSupport.stream(Spliterators.spliteratorUnknownSize(this, kind), false)
                     .onClose(this::close);
         }
 
-        /** Lets go of the file. Closing again does nothing. */
+        /** Closes the cursor and its file. Idempotent. */
         @Override
         void close();
     }
 
     /**
-     * A place in a walk. Good for the snapshot that gave it and no other, until that is closed. Its string form can be
-     * handed to a client, who hands it back for more; one that was made up leads to an {@link IllegalArgumentException}
-     * or a {@link CorruptionException}, and never to anything that was not put.
+     * A position in a snapshot scan, valid only for the snapshot it came from and while that is open. Its string form
+     * is safe to give to clients as a page token: a forged position causes an {@link IllegalArgumentException} or a
+     * {@link CorruptionException}, and never yields data that was not written.
      *
-     * @param version that of the snapshot, or 0 for the start of any
-     * @param segmentId the segment to go on with, or 0 to begin at the beginning
-     * @param offset where in that segment, in bytes
+     * @param version the version of the snapshot, or 0 for the start of any snapshot
+     * @param segmentId the segment to continue in, or 0 to start from the beginning
+     * @param offset the byte offset in that segment
      * @since 0.1
      */
     record Position(long version, long segmentId, long offset) implements Serializable {
@@ -250,22 +244,22 @@ public interface Snapshot extends AutoCloseable {
         private static final Pattern FORM = Pattern.compile("(\\d{1,19})-(\\d{1,19})-(\\d{1,19})");
 
         /**
-         * Checks the numbers.
+         * Validates the components.
          *
-         * @throws IllegalArgumentException if one is negative
+         * @throws IllegalArgumentException if any of them is negative
          */
         public Position {
             if (version < 0 || segmentId < 0 || offset < 0) {
                 throw new IllegalArgumentException(
-                        "a position has no negative number: " + version + ", " + segmentId + ", " + offset);
+                        "position components must not be negative: " + version + ", " + segmentId + ", " + offset);
             }
         }
 
         /**
-         * {@return whether the other one is the same place}
+         * {@return whether the other object is the same position}
          *
-         * <p>Spelled out: on Java 17 the one that a record brings keeps the class loader of an application that has
-         * gone.
+         * <p>Implemented explicitly because on Java 17 the generated method leaks the class loader of an undeployed
+         * application.
          */
         @Override
         public final boolean equals(@Nullable Object other) {
@@ -281,24 +275,22 @@ public interface Snapshot extends AutoCloseable {
         }
 
         /**
-         * Reads the string form.
+         * Parses the string form of a position.
          *
-         * @param text what {@link #toString()} gave
+         * @param text the result of {@link #toString()}
          * @return the position
-         * @throws IllegalArgumentException if it is not of that form
+         * @throws IllegalArgumentException if the text is malformed
          */
         public static Position parse(String text) {
             Matcher form = FORM.matcher(text);
             if (!form.matches()) {
-                throw new IllegalArgumentException("not a position in a snapshot, which is three numbers: " + text);
+                throw new IllegalArgumentException("not a snapshot position (expected three numbers): " + text);
             }
             return new Position(
                     Long.parseLong(form.group(1)), Long.parseLong(form.group(2)), Long.parseLong(form.group(3)));
         }
 
-        /**
-         * {@return the three numbers in decimal with a {@code -} between; the form does not change between releases}
-         */
+        /** {@return the three components in decimal, separated by {@code -}} This format is stable across releases. */
         @Override
         public String toString() {
             return version + "-" + segmentId + "-" + offset;

@@ -1,16 +1,16 @@
 package io.stave;
 
 /**
- * A snapshot, or a cursor of it, was used after {@link Snapshot#close()}; or the cursor after its own close. The call
- * did nothing. To go on, open another one.
+ * Thrown when a snapshot or one of its cursors is used after {@link Snapshot#close()}, or a cursor is used after it was
+ * closed itself. The call had no effect.
  *
  * @since 0.1
  */
 public final class SnapshotClosedException extends StaveException {
     private static final long serialVersionUID = 1L;
 
-    /** Says so. */
+    /** Creates the exception. */
     public SnapshotClosedException() {
-        super("The snapshot or its cursor is closed, and the call did nothing. Open another one to go on.", null);
+        super("The snapshot or its cursor is closed; the call had no effect. Open a new one to continue.", null);
     }
 }

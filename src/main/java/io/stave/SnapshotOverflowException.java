@@ -1,9 +1,9 @@
 package io.stave;
 
 /**
- * A snapshot has had to remember more overwritten keys than its memory allows, and has ended. Writers, the store and
- * other snapshots go on. To go on, open a new one, and close it sooner or give it more:
- * {@link Options#snapshotBytes(long)}.
+ * Thrown when a snapshot has been invalidated because tracking the keys changed since it was opened exceeded its memory
+ * limit. The store, its writers and other snapshots are unaffected. Open a new snapshot, and either close it sooner or
+ * raise {@link Options#snapshotBytes(long)}.
  *
  * @since 0.1
  */
@@ -15,19 +15,18 @@ public final class SnapshotOverflowException extends StaveException {
     private final long limit;
 
     /**
-     * Describes the overflow.
+     * Creates the exception.
      *
-     * @param version that of the snapshot
-     * @param overwritten how many keys it remembered
-     * @param limit the bytes it might use
+     * @param version the version of the snapshot
+     * @param overwritten the number of changed keys it was tracking
+     * @param limit its memory limit in bytes
      */
     public SnapshotOverflowException(long version, long overwritten, long limit) {
         super(
-                "The snapshot of version " + version + " has ended: " + overwritten
-                        + " keys were overwritten since it was opened, and to remember more takes more than the "
-                        + limit
-                        + " bytes it may use. Writers are not concerned. Open a new one, and close it sooner or set"
-                        + " Options.snapshotBytes higher.",
+                "The snapshot of version " + version + " is no longer valid: " + overwritten
+                        + " keys were overwritten since it was opened, and tracking more would exceed its limit of "
+                        + limit + " bytes. Writers are unaffected. Open a new snapshot, and close it sooner or raise"
+                        + " Options.snapshotBytes.",
                 null);
         this.version = version;
         this.overwritten = overwritten;
@@ -39,12 +38,12 @@ public final class SnapshotOverflowException extends StaveException {
         return version;
     }
 
-    /** {@return how many keys it remembered} */
+    /** {@return the number of changed keys the snapshot was tracking} */
     public long overwritten() {
         return overwritten;
     }
 
-    /** {@return the bytes it might use} */
+    /** {@return the snapshot's memory limit in bytes} */
     public long limit() {
         return limit;
     }

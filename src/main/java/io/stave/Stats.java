@@ -5,25 +5,26 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The store in figures. Each figure is exact for some moment during the call of {@link StaveReader#stats()}, though not
- * all for the same one while writes go on. Counters start at 0 when the store is opened and count what was completed.
+ * Statistics of an open store. Each value was exact at some point during the call to {@link StaveReader#stats()}, but
+ * under concurrent writes not all at the same point. Counters start at 0 when the store is opened and count completed
+ * operations.
  *
- * <p>Of a store that is open read-only, what only a writer does is 0.
+ * <p>For a read-only store, the statistics that concern writing are 0.
  *
- * @param time when the figures were taken, by the machine's clock
+ * @param time when the statistics were collected, by the system clock
  * @param uptimeNanos how long the store has been open, in nanoseconds
- * @param keys keys in the store, with those whose value has expired and was not swept yet
- * @param lastVersion largest version given to a write so far, or {@link Stave#NO_VERSION}
- * @param space what the bytes of the segments are
- * @param blobs the values that lie in files of their own
- * @param keydir the keydir
- * @param operations what callers have done
- * @param commits how their writes got to the disk
- * @param merges what merges have done
+ * @param keys the number of keys, including expired ones that have not been swept yet
+ * @param lastVersion the highest version assigned so far, or {@link Stave#NO_VERSION}
+ * @param space disk usage of the segments
+ * @param blobs disk usage of the blobs
+ * @param keydir memory usage of the keydir
+ * @param operations operation counters
+ * @param commits group commit and fsync statistics
+ * @param merges merge counters
  * @param snapshots the open snapshots
- * @param backPressure how far writers are slowed down because merging cannot keep up
- * @param segments the live segments, by id
- * @param recovery what the open found, as {@link StaveReader#recoveryReport()}
+ * @param backPressure throttling of writers because merges cannot keep up
+ * @param segments the live segments, ordered by id
+ * @param recovery the same as {@link StaveReader#recoveryReport()}
  * @since 0.1
  */
 public record Stats(
@@ -42,7 +43,7 @@ public record Stats(
         List<SegmentStats> segments,
         RecoveryReport recovery) {
 
-    /** Copies the list. */
+    /** Rejects null components and makes an immutable copy of the list. */
     public Stats {
         Objects.requireNonNull(time, "time");
         Objects.requireNonNull(space, "space");
@@ -58,19 +59,18 @@ public record Stats(
     }
 
     /**
-     * What the bytes of all segments are.
+     * Disk usage of all segments.
      *
-     * @param diskBytes bytes in use in all segments, headers included; hints and the MANIFEST come on top
-     * @param liveBytes bytes of records that are the newest put of their key and were not found to have expired
-     * @param deadBytes bytes that nothing refers to: puts that were overwritten or deleted or have expired, and the 20
-     *     bytes that record a sync; what a merge can reclaim
-     * @param expiredBytes those of the dead bytes that are puts which have expired; background sweeps, and plans and
-     *     merges by hand, find them
+     * @param diskBytes bytes used in segments, including their headers but not hints or the MANIFEST
+     * @param liveBytes bytes of puts that are the latest record of their key and are not known to have expired
+     * @param deadBytes bytes that a merge can reclaim: overwritten, deleted or expired puts, and 20-byte sync markers
+     * @param expiredBytes the part of {@code deadBytes} that is expired puts, as found by background sweeps and by
+     *     manual merges and their plans
      * @param tombstoneBytes bytes of tombstones
-     * @param mappedBytes bytes of segments that are mapped for reading: address space, and memory only as far as the
-     *     operating system finds some to spare
-     * @param pinnedBytes bytes of segments that a merge has replaced and that snapshots or reads still hold, so that
-     *     they come on top of {@code diskBytes}; the last of these to end gives them back
+     * @param mappedBytes bytes of segments mapped for reading. This is address space; the operating system decides how
+     *     much is resident
+     * @param pinnedBytes bytes of merged segments that snapshots or reads still hold, in addition to {@code diskBytes}.
+     *     They are freed when the last holder finishes
      * @since 0.1
      */
     public record Space(
@@ -82,121 +82,121 @@ public record Stats(
             long mappedBytes,
             long pinnedBytes) {
 
-        /** {@return space amplification: bytes in use for each live one, or 0 if nothing is live} */
+        /** {@return the space amplification, {@code diskBytes / liveBytes}, or 0 if nothing is live} */
         public double amplification() {
             return liveBytes == 0 ? 0 : (double) diskBytes / liveBytes;
         }
     }
 
     /**
-     * Values longer than {@link Options#blobThreshold()}, which lie in files of their own. Their bytes come on top of
-     * those of the segments.
+     * Disk usage of blobs: values longer than {@link Options#blobThreshold()}, which are stored in separate files and
+     * are not included in the segment totals.
      *
-     * @param count how many of them keys have, those among them that have expired and were not found yet
-     * @param bytes how long these are
-     * @param pinnedBytes how long those are that no key has any more and that snapshots or checkpoints still hold; the
-     *     last of these to end gives their files back
+     * @param count the number of live blobs, including expired ones that have not been found yet
+     * @param bytes their total length
+     * @param pinnedBytes total length of obsolete blobs that snapshots or checkpoints still hold. Their files are
+     *     deleted when the last holder finishes
      * @since 0.1
      */
     public record Blobs(long count, long bytes, long pinnedBytes) {}
 
     /**
-     * The keydir.
+     * Memory usage of the keydir.
      *
-     * @param bytes its memory outside the heap, in bytes
-     * @param load share of its slots that are taken, 0 to 1
+     * @param bytes its off-heap memory, in bytes
+     * @param load the fraction of its slots in use, 0 to 1
      * @since 0.1
      */
     public record Keydir(long bytes, double load) {}
 
     /**
-     * What callers have done.
+     * Operation counters.
      *
-     * @param puts puts applied: conditional ones, asynchronous ones and those of batches included
-     * @param deletes deletes applied; those of absent keys are not counted, save in a batch, or where the key had an
-     *     expired value to remove
+     * @param puts puts applied, including conditional, asynchronous and batched ones
+     * @param deletes deletes applied. A delete of an absent key counts only if it is in a batch or removes an expired
+     *     value
      * @param batches batches applied
-     * @param hits reads of a key that was there, {@code contains} and the keys of a {@link Range} included
-     * @param misses reads of a key that was absent or had expired, {@code contains} included
-     * @param asyncBytesInFlight bytes of asynchronous writes accepted and not completed
+     * @param hits reads that found their key, including {@code contains} and the keys returned by a {@link Range}
+     * @param misses reads of an absent or expired key, including {@code contains}
+     * @param asyncBytesInFlight bytes of asynchronous writes accepted but not yet completed
      * @since 0.1
      */
     public record Operations(long puts, long deletes, long batches, long hits, long misses, long asyncBytesInFlight) {
 
-        /** {@return reads of any kind: {@link #hits()} and {@link #misses()}} */
+        /** {@return the total number of reads: {@link #hits()} plus {@link #misses()}} */
         public long gets() {
             return hits + misses;
         }
     }
 
     /**
-     * How writes got to the disk. Those that come together are committed as a group: by one append, and one force at
-     * most.
+     * Group commit statistics. Concurrent writes are committed as a group, with one append and at most one fsync.
      *
-     * @param bytesWritten bytes appended by writes: records and sync markers, without merges
-     * @param groupRecords how many records were committed together, by group
-     * @param forceNanos how long forces of segments took, in nanoseconds each
+     * @param bytesWritten bytes of records and sync markers appended by writes, excluding merges
+     * @param groupRecords the number of records per group
+     * @param forceNanos the latency of segment fsyncs, in nanoseconds
      * @since 0.1
      */
     public record Commits(long bytesWritten, Distribution groupRecords, Distribution forceNanos) {
 
-        /** {@return how many groups were committed} */
+        /** {@return the number of groups committed} */
         public long groups() {
             return groupRecords.count();
         }
 
-        /** {@return how many forces of segments there were} */
+        /** {@return the number of segment fsyncs} */
         public long forces() {
             return forceNanos.count();
         }
     }
 
     /**
-     * What merges have done.
+     * Merge counters.
      *
-     * @param count merges completed, by hand and in the background
-     * @param running whether one is under way
-     * @param bytesRead bytes of the segments that were replaced
-     * @param bytesWritten bytes of the segments that replaced them
+     * @param count merges completed, both manual and background
+     * @param running whether a merge is in progress
+     * @param bytesRead total size of the input segments
+     * @param bytesWritten total size of the output segments
      * @since 0.1
      */
     public record Merges(long count, boolean running, long bytesRead, long bytesWritten) {
 
-        /** {@return what merges gave back: bytes read and not written again} */
+        /** {@return the bytes reclaimed by merges: bytes read minus bytes written} */
         public long bytesReclaimed() {
             return bytesRead - bytesWritten;
         }
     }
 
     /**
-     * The open snapshots.
+     * Statistics of the open snapshots.
      *
-     * @param open how many there are
-     * @param oldestNanos how long the oldest has been open, in nanoseconds; 0 if none is
-     * @param undoBytes memory outside the heap that remembers what was overwritten since they were opened, in bytes
+     * @param open the number of open snapshots
+     * @param oldestNanos the age of the oldest in nanoseconds, or 0 if none is open
+     * @param undoBytes off-heap bytes used to track keys that have changed since they were opened
      * @since 0.1
      */
     public record Snapshots(int open, long oldestNanos, long undoBytes) {}
 
     /**
-     * How far writers are slowed down because they make bytes dead faster than merging gives them back, or because the
-     * disk is nearly full.
+     * Write throttling, applied when writers create dead bytes faster than merges reclaim them or when the disk is
+     * nearly full.
      *
-     * @param delayNanos how long the latest group of writes was delayed that was, in nanoseconds; 0 if none is any more
-     * @param totalNanos how long all groups of writes were delayed since the store was opened, in nanoseconds
+     * @param delayNanos the delay of the most recently throttled group of writes in nanoseconds, or 0 once throttling
+     *     has ended
+     * @param totalNanos the total delay since the store was opened, in nanoseconds
      * @see MergePolicy
      * @since 0.1
      */
     public record BackPressure(long delayNanos, long totalNanos) {
-        /** {@return whether writers are being slowed down} */
+        /** {@return whether writers are being throttled} */
         public boolean engaged() {
             return delayNanos > 0;
         }
     }
 
     /**
-     * {@return write amplification: bytes written to segments, by merges too, for each byte that writes appended; 0
-     * before the first write}
+     * {@return the write amplification: bytes written to segments by writes and merges, per byte appended by writes} It
+     * is 0 before the first write.
      */
     public double writeAmplification() {
         long appended = commits.bytesWritten;

@@ -16,116 +16,115 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open key-value store: a durable map from bytes to bytes in one directory, with one opener at a time.
+ * An embedded, durable key-value store. It maps byte keys to byte values and keeps them in a single directory, which
+ * only one instance at a time can open for writing.
  *
  * <pre>{@code
  * try (Stave store = Stave.open(Path.of("data"))) {
- *     long version = store.put(key, value);             // survives power loss from here on
+ *     long version = store.put(key, value);             // durable when the call returns
  *     byte[] found = store.get(key);                    // null if absent
- *     store.compareAndSet(key, version, newValue);      // only if nobody wrote in between
+ *     store.compareAndSet(key, version, newValue);      // only if the key is unchanged
  *     store.delete(key);
  * }
  * }</pre>
  *
- * <p><b>Keys and values.</b> A key is 1 to {@value #MAX_KEY_LENGTH} bytes, a value 0 or more; one that is put
- * asynchronously or in a batch has at most {@value #MAX_VALUE_LENGTH}. Other lengths throw
- * {@link IllegalArgumentException}. Values above {@link Options#blobThreshold()} lie in files of their own; see
- * {@link #openWriter(byte[], WriteOptions)}. Arrays and buffers passed in remain the caller's: the store copies what it
- * needs before the call returns, so they must not change during the call and may change after it. A buffer is read from
- * its position to its limit, and neither its bytes nor its position change. Arrays and buffers handed out are the
- * caller's too, save the view that {@code read} lends. No value is null, which throws {@link NullPointerException}:
- * {@code delete} removes a key.
+ * <p><b>Keys and values.</b> Keys are 1 to {@value #MAX_KEY_LENGTH} bytes long. Values may have any length, including
+ * zero, except that asynchronous puts and batches are limited to {@value #MAX_VALUE_LENGTH} bytes per value. Other
+ * lengths throw {@link IllegalArgumentException}. Values longer than {@link Options#blobThreshold()} are stored in
+ * separate files; see {@link #openWriter(byte[], WriteOptions)}. A null value throws {@link NullPointerException}; use
+ * {@code delete} to remove a key.
  *
- * <p><b>Versions.</b> Each write has a version, 1 or more. Later writes have larger versions, with gaps, and no version
- * is ever given twice, crashes included (I3).
+ * <p><b>Ownership.</b> The store copies what it needs before a call returns, so arrays and buffers must not change
+ * during the call but can be reused afterwards. Buffers are read from position to limit, and neither their contents nor
+ * their positions are modified. Returned arrays and buffers belong to the caller, except for the view that {@code read}
+ * lends to its callback.
  *
- * <p><b>Expiry.</b> A put may say when its value expires: {@link WriteOptions#timeToLive}, {@link WriteOptions#expiry}.
- * From that millisecond on, by {@link Options#clock()}, the key is absent for all methods, as after a delete. A put
- * that says nothing never expires, also where the value before it would have; {@link WriteOptions#keepExpiry(boolean)}
- * leaves the expiry as it is.
+ * <p><b>Versions.</b> Every write is assigned a positive version. Versions increase, possibly with gaps, and are never
+ * reused, even after a crash (I3).
  *
- * <p><b>Durability.</b> A write is acknowledged when its call returns or its future completes normally. What it
- * survives from then on is said by {@link WriteOptions#durability()}, or else {@link Options#durability()}: see
- * {@link Durability}. An answer that rests on another thread's unfinished write waits for that write (I2).
+ * <p><b>Expiry.</b> A put can set an expiry with {@link WriteOptions#timeToLive} or {@link WriteOptions#expiry}. From
+ * that millisecond on, by {@link Options#clock()}, all methods treat the key as deleted. A put without an expiry clears
+ * any previous one, unless {@link WriteOptions#keepExpiry(boolean)} is set.
  *
- * <p><b>Threads.</b> All methods may be called by any number of threads at a time. Each operation on a key takes effect
- * at one moment between its call and its return, and reads see every write acknowledged before. Reads wait neither for
- * I/O of writes and merges nor for locks (I11); only the page of the file they need may have to come from disk. An
- * interrupt never harms the store: the call is carried through and the interrupt flag stays set (I13).
+ * <p><b>Durability.</b> A write is acknowledged when its call returns or its future completes normally. From then on it
+ * has the {@link Durability} given by {@link WriteOptions#durability()}, or by default {@link Options#durability()}. A
+ * result that depends on another thread's pending write is returned only after that write is acknowledged (I2).
  *
- * <p><b>Exceptions.</b> All are unchecked; trouble with the store is a {@link StaveException}.
+ * <p><b>Threads.</b> All methods are thread-safe. Operations on a single key are linearizable, so a read sees every
+ * write acknowledged before it. Reads never wait for locks or for the I/O of writes and merges (I11), though they may
+ * have to fetch their own pages from disk. Interrupts are harmless: the call completes and the interrupt flag is
+ * preserved (I13).
+ *
+ * <p><b>Exceptions.</b> All exceptions are unchecked, and store failures extend {@link StaveException}.
  *
  * <ul>
- *   <li>After {@code close} every method but {@code close}, {@code health} and {@code recoveryReport} throws
- *       {@link StoreClosedException}; arguments are checked first.
- *   <li>Reads, and conditional writes, throw {@link CorruptionException} if the record does not verify,
- *       {@link KeyCollisionException} if it is of another key, {@link StoreIOException} if it cannot be read.
+ *   <li>After {@code close}, every method except {@code close}, {@code health} and {@code recoveryReport} throws
+ *       {@link StoreClosedException}. Arguments are validated first.
+ *   <li>Reads and conditional writes throw {@link CorruptionException} if the record fails verification,
+ *       {@link KeyCollisionException} if it belongs to another key, and {@link StoreIOException} if it cannot be read.
  *   <li>Writes throw {@link StoreFullException} if the disk is full, {@link StoreIOException} if the write failed and
- *       was undone, and {@link StoreFailedException} if the store has had to stop writing. After the last alone it is
- *       unknown, until the store is opened again, whether the write took effect.
+ *       was rolled back, and {@link StoreFailedException} if the store has stopped accepting writes. Only in the last
+ *       case is the outcome unknown until the store is reopened.
  * </ul>
  *
- * <p>Not meant to be implemented outside this library: releases add methods.
+ * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *
  * @since 0.1
  */
 public interface Stave extends StaveReader {
-    /** Greatest length of a key in bytes. The least is 1. */
+    /** The maximum key length in bytes. The minimum is 1. */
     int MAX_KEY_LENGTH = 65_535;
 
-    /** Greatest length in bytes of a value that lies in a segment: 16 MiB. Longer ones become blobs. */
+    /** The maximum length in bytes of a value stored in a segment: 16 MiB. Longer values become blobs. */
     int MAX_VALUE_LENGTH = 16 * 1024 * 1024;
 
-    /** Greatest length of a batch in bytes, as {@link Batch#bytes()} counts them: 64 MiB. */
+    /** The maximum size of a batch, as measured by {@link Batch#bytes()}: 64 MiB. */
     int MAX_BATCH_BYTES = 64 * 1024 * 1024;
 
-    /** The version of an absent key, and the answer of a write that was not applied: 0, smaller than any version. */
+    /** The version of an absent key, and the result of a write that was not applied: 0, below any real version. */
     long NO_VERSION = 0L;
 
-    /** Opens the store in {@code directory}: {@link #open(Path, Options)} with {@link Options#defaults()}. */
+    /** Calls {@link #open(Path, Options)} with {@link Options#defaults()}. */
     static Stave open(Path directory) {
         return open(directory, Options.defaults());
     }
 
     /**
-     * Opens the store in {@code directory}, recovering from a crash if need be, or makes a new one there. Takes time in
-     * proportion to the number of keys, and more if segments must be scanned because their hints are missing.
+     * Opens or creates the store in {@code directory}, recovering from a crash if necessary. Takes time proportional to
+     * the number of keys, and longer if segments have to be scanned because their hints are missing.
      *
-     * @param directory where the store is or shall be; on a local file system, and used by nobody else
-     * @param options how to open it
-     * @return the open store, to be closed by the caller
-     * @throws StoreLockedException if the store is open already, here or in another process
-     * @throws CorruptionException if a file that was known to be durable is damaged or missing; nothing was changed
-     * @throws FormatVersionException if a newer Stave wrote the store; nothing was changed
+     * @param directory the store's directory, which must be on a local file system and used for nothing else
+     * @param options the settings for this open
+     * @return the store, which the caller must close
+     * @throws StoreLockedException if the store is already open, in this process or another
+     * @throws CorruptionException if a file known to be durable is corrupt or missing; nothing was changed
+     * @throws FormatVersionException if a newer release of Stave wrote the store; nothing was changed
      * @throws StoreFullException if there is no space for a new segment
-     * @throws StoreIOException if there is no store and {@link Options#createIfMissing()} is false, if
-     *     {@code directory} is not a directory, or if files cannot be read or written
+     * @throws StoreIOException if there is no store and {@link Options#createIfMissing()} is false, {@code directory}
+     *     is not a directory, or files cannot be read or written
      */
     static Stave open(Path directory, Options options) {
         return Engine.open(directory, options);
     }
 
-    /**
-     * Opens the store in {@code directory} for reading only: {@link #openReadOnly(Path, Options)} with
-     * {@link Options#defaults()}.
-     */
+    /** Calls {@link #openReadOnly(Path, Options)} with {@link Options#defaults()}. */
     static ReadOnlyStave openReadOnly(Path directory) {
         return openReadOnly(directory, Options.defaults());
     }
 
     /**
-     * Opens the store in {@code directory} for reading only, whether or not it is open for writing, here or in another
-     * process. Keeps no lock and writes nothing: see {@link ReadOnlyStave}. Takes as much time as opening it for
-     * writing, and as much memory.
+     * Opens the store in {@code directory} read-only, even while this or another process has it open for writing. The
+     * reader holds no lock and writes nothing; see {@link ReadOnlyStave}. It needs as much time and memory as opening
+     * for writing.
      *
-     * @param directory where the store is; on a local file system
-     * @param options how to open it; only {@link Options#clock()}, {@link Options#listener()} and
-     *     {@link Options#recoveryProgress()} matter, and no store is ever made
-     * @return the open store, to be closed by the caller
-     * @throws CorruptionException if a file that was known to be durable is damaged or missing
-     * @throws FormatVersionException if a newer Stave wrote the store
-     * @throws StoreIOException if there is no store, if {@code directory} is not a directory, if files cannot be read,
-     *     if there is no memory, or if merges replaced segments time and again while they were being opened
+     * @param directory the store's directory, on a local file system
+     * @param options only {@link Options#clock()}, {@link Options#listener()} and {@link Options#recoveryProgress()}
+     *     apply; a store is never created
+     * @return the store, which the caller must close
+     * @throws CorruptionException if a file known to be durable is corrupt or missing
+     * @throws FormatVersionException if a newer release of Stave wrote the store
+     * @throws StoreIOException if there is no store, {@code directory} is not a directory, files cannot be read, memory
+     *     cannot be allocated, or merges kept replacing segments while they were being opened
      */
     static ReadOnlyStave openReadOnly(Path directory, Options options) {
         return ReadOnlyEngine.open(directory, options);
@@ -134,48 +133,47 @@ public interface Stave extends StaveReader {
     // --------------------------------------------------------------------------------------------------- writes
 
     /**
-     * Sets the value of a key, present or not. Reads nothing from disk.
+     * Sets the value of a key, replacing any existing value. Does not read from disk.
      *
      * @param key the key
      * @param value the value
-     * @param options what this write does differently
+     * @param options options for this write
      * @return the version of this write
      */
     long put(byte[] key, byte[] value, WriteOptions options);
 
-    /** Sets the value of a key, as {@link #put(byte[], byte[], WriteOptions)}. */
+    /** The {@code ByteBuffer} variant of {@link #put(byte[], byte[], WriteOptions)}. */
     long put(ByteBuffer key, ByteBuffer value, WriteOptions options);
 
-    /** Sets the value of a key: {@link #put(byte[], byte[], WriteOptions)} with the store's options. */
+    /** Calls {@link #put(byte[], byte[], WriteOptions)} with the default options. */
     default long put(byte[] key, byte[] value) {
         return put(key, value, WriteOptions.defaults());
     }
 
-    /** Sets the value of a key: {@link #put(ByteBuffer, ByteBuffer, WriteOptions)} with the store's options. */
+    /** Calls {@link #put(ByteBuffer, ByteBuffer, WriteOptions)} with the default options. */
     default long put(ByteBuffer key, ByteBuffer value) {
         return put(key, value, WriteOptions.defaults());
     }
 
     /**
-     * Removes a key and its value. Reads nothing from disk, unless the value has an expiry. Writes nothing if the key
-     * is absent; but if it is so because its value has expired, and the value is still there, that is removed, lest it
-     * return with a clock that is set back.
+     * Deletes a key. Reads from disk only if the value has an expiry. If the key is absent, nothing is written, unless
+     * an expired value is still present: that is deleted so that it cannot reappear if the clock is set back.
      *
      * @param key the key
-     * @param options what this write does differently
+     * @param options options for this write
      * @return the version of this write, or {@link #NO_VERSION} if the key was absent
      */
     long delete(byte[] key, WriteOptions options);
 
-    /** Removes a key and its value, as {@link #delete(byte[], WriteOptions)}. */
+    /** The {@code ByteBuffer} variant of {@link #delete(byte[], WriteOptions)}. */
     long delete(ByteBuffer key, WriteOptions options);
 
-    /** Removes a key and its value: {@link #delete(byte[], WriteOptions)} with the store's options. */
+    /** Calls {@link #delete(byte[], WriteOptions)} with the default options. */
     default long delete(byte[] key) {
         return delete(key, WriteOptions.defaults());
     }
 
-    /** Removes a key and its value: {@link #delete(ByteBuffer, WriteOptions)} with the store's options. */
+    /** Calls {@link #delete(ByteBuffer, WriteOptions)} with the default options. */
     default long delete(ByteBuffer key) {
         return delete(key, WriteOptions.defaults());
     }
@@ -183,70 +181,71 @@ public interface Stave extends StaveReader {
     // ------------------------------------------------------------------------------------------- large values
 
     /**
-     * Begins a value that is written piece by piece, of any length.
+     * Opens a writer that streams a value of any length.
      *
-     * @param key the key; copied
-     * @param options what this write does differently; a time to live counts from the commit
-     * @return what to write to, and to {@linkplain BlobWriter#commit() commit}; the caller closes it
+     * @param key the key, which is copied
+     * @param options options for this write; a time to live starts at the commit
+     * @return the writer, which the caller must {@linkplain BlobWriter#commit() commit} and close
      */
     BlobWriter openWriter(byte[] key, WriteOptions options);
 
-    /** Begins a value: {@link #openWriter(byte[], WriteOptions)} with the store's options. */
+    /** Calls {@link #openWriter(byte[], WriteOptions)} with the default options. */
     default BlobWriter openWriter(byte[] key) {
         return openWriter(key, WriteOptions.defaults());
     }
 
     /**
-     * Sets the value of a key to all that a stream has to give, of any length.
+     * Sets the value of a key to the contents of a stream of any length.
      *
      * @param key the key
-     * @param value read to its end, and left open
-     * @param options what this write does differently; a time to live counts from the end of the stream
+     * @param value the stream, which is read to its end but not closed
+     * @param options options for this write; a time to live starts at the end of the stream
      * @return the version of this write
-     * @throws IOException what the stream has thrown: then the key is as it was
+     * @throws IOException if reading the stream fails; the key is left unchanged
      */
     default long put(byte[] key, InputStream value, WriteOptions options) throws IOException {
-        Objects.requireNonNull(value, "a value is never null: delete removes a key");
+        Objects.requireNonNull(value, "value must not be null; use delete to remove a key");
         try (BlobWriter writer = openWriter(key, options)) {
             long unused = value.transferTo(writer.stream());
             return writer.commit();
         }
     }
 
-    /** Sets the value of a key: {@link #put(byte[], InputStream, WriteOptions)} with the store's options. */
+    /** Calls {@link #put(byte[], InputStream, WriteOptions)} with the default options. */
     default long put(byte[] key, InputStream value) throws IOException {
         return put(key, value, WriteOptions.defaults());
     }
 
     /**
-     * Begins a value that arrives in chunks, and may be resumed after a crash or a restart.
+     * Starts a chunked upload that can be resumed after a crash or restart.
      *
      * @param key the key
-     * @return the upload, which is durable; the caller closes it
+     * @return the upload, which is already durable and which the caller must close
      */
     BlobUpload beginUpload(byte[] key);
 
     /**
-     * Goes on with an upload that was begun and neither committed nor aborted.
+     * Resumes an upload that has been neither committed nor aborted.
      *
-     * @param id its {@link BlobUpload#id()}
-     * @return the upload; the caller closes it
-     * @throws IllegalArgumentException if there is none
-     * @throws IllegalStateException if somebody has it open
+     * @param id the {@linkplain BlobUpload#id() id} of the upload
+     * @return the upload, which the caller must close
+     * @throws IllegalArgumentException if there is no such upload
+     * @throws IllegalStateException if the upload is already open
      */
     BlobUpload resumeUpload(long id);
 
-    /** {@return the uploads that were begun and neither committed nor aborted, open ones included} */
+    /** {@return the uploads that have been neither committed nor aborted, including open ones} */
     List<PendingUpload> uploads();
 
     // ------------------------------------------------------------------------------------- conditional writes
 
     /**
-     * Sets the value of a key if its version is the expected one. Of several such writes that expect the same version,
-     * one is applied. A refusal is as durable as the write that caused it: it is given after that one was acknowledged.
+     * Sets the value of a key if it has the expected version. Among concurrent writes that expect the same version,
+     * only one succeeds. A mismatch is reported only after the conflicting write is acknowledged, so it is as durable
+     * as that write.
      *
-     * <p>As with a put, the new value never expires unless {@code options} say so, whatever the value before it did. To
-     * keep the expiry, name the one that was read:
+     * <p>As with a put, any previous expiry is cleared unless {@code options} say otherwise. To preserve it, pass the
+     * expiry that was read:
      *
      * <pre>{@code
      * Entry entry = store.getEntry(key);
@@ -254,76 +253,76 @@ public interface Stave extends StaveReader {
      * }</pre>
      *
      * @param key the key
-     * @param expectedVersion version of the value to replace, or {@link #NO_VERSION} to put only if the key is absent
+     * @param expectedVersion the version of the value to replace, or {@link #NO_VERSION} if the key must be absent
      * @param value the value
-     * @param options what this write does differently
+     * @param options options for this write
      * @return the version of this write, or {@link #NO_VERSION} if it was not applied
-     * @throws IllegalArgumentException if the expected version is negative, besides the lengths
+     * @throws IllegalArgumentException if the expected version is negative or a length is out of range
      */
     long compareAndSet(byte[] key, long expectedVersion, byte[] value, WriteOptions options);
 
-    /** Sets a value conditionally, as {@link #compareAndSet(byte[], long, byte[], WriteOptions)}. */
+    /** The {@code ByteBuffer} variant of {@link #compareAndSet(byte[], long, byte[], WriteOptions)}. */
     long compareAndSet(ByteBuffer key, long expectedVersion, ByteBuffer value, WriteOptions options);
 
-    /** {@link #compareAndSet(byte[], long, byte[], WriteOptions)} with the store's options. */
+    /** Calls {@link #compareAndSet(byte[], long, byte[], WriteOptions)} with the default options. */
     default long compareAndSet(byte[] key, long expectedVersion, byte[] value) {
         return compareAndSet(key, expectedVersion, value, WriteOptions.defaults());
     }
 
-    /** {@link #compareAndSet(ByteBuffer, long, ByteBuffer, WriteOptions)} with the store's options. */
+    /** Calls {@link #compareAndSet(ByteBuffer, long, ByteBuffer, WriteOptions)} with the default options. */
     default long compareAndSet(ByteBuffer key, long expectedVersion, ByteBuffer value) {
         return compareAndSet(key, expectedVersion, value, WriteOptions.defaults());
     }
 
     /**
-     * Sets the value of a key that is absent: {@link #compareAndSet(byte[], long, byte[], WriteOptions)} expecting
-     * {@link #NO_VERSION}.
+     * Sets the value of a key only if it is absent. Equivalent to {@link #compareAndSet(byte[], long, byte[],
+     * WriteOptions)} with {@link #NO_VERSION}.
      *
      * @param key the key
      * @param value the value
-     * @param options what this write does differently
+     * @param options options for this write
      * @return the version of this write, or {@link #NO_VERSION} if the key was present
      */
     default long putIfAbsent(byte[] key, byte[] value, WriteOptions options) {
         return compareAndSet(key, NO_VERSION, value, options);
     }
 
-    /** Sets the value of an absent key, as {@link #putIfAbsent(byte[], byte[], WriteOptions)}. */
+    /** The {@code ByteBuffer} variant of {@link #putIfAbsent(byte[], byte[], WriteOptions)}. */
     default long putIfAbsent(ByteBuffer key, ByteBuffer value, WriteOptions options) {
         return compareAndSet(key, NO_VERSION, value, options);
     }
 
-    /** {@link #putIfAbsent(byte[], byte[], WriteOptions)} with the store's options. */
+    /** Calls {@link #putIfAbsent(byte[], byte[], WriteOptions)} with the default options. */
     default long putIfAbsent(byte[] key, byte[] value) {
         return putIfAbsent(key, value, WriteOptions.defaults());
     }
 
-    /** {@link #putIfAbsent(ByteBuffer, ByteBuffer, WriteOptions)} with the store's options. */
+    /** Calls {@link #putIfAbsent(ByteBuffer, ByteBuffer, WriteOptions)} with the default options. */
     default long putIfAbsent(ByteBuffer key, ByteBuffer value) {
         return putIfAbsent(key, value, WriteOptions.defaults());
     }
 
     /**
-     * Removes a key if its version is the expected one. A refusal is given after the write that caused it was
+     * Deletes a key if it has the expected version. A mismatch is reported only after the conflicting write is
      * acknowledged.
      *
      * @param key the key
-     * @param expectedVersion version of the value to remove; {@link #NO_VERSION} matches nothing
-     * @param options what this write does differently
+     * @param expectedVersion the version of the value to delete; {@link #NO_VERSION} never matches
+     * @param options options for this write
      * @return the version of this write, or {@link #NO_VERSION} if the key was absent or had another version
-     * @throws IllegalArgumentException if the expected version is negative, besides the lengths
+     * @throws IllegalArgumentException if the expected version is negative or the key length is out of range
      */
     long delete(byte[] key, long expectedVersion, WriteOptions options);
 
-    /** Removes a key conditionally, as {@link #delete(byte[], long, WriteOptions)}. */
+    /** The {@code ByteBuffer} variant of {@link #delete(byte[], long, WriteOptions)}. */
     long delete(ByteBuffer key, long expectedVersion, WriteOptions options);
 
-    /** {@link #delete(byte[], long, WriteOptions)} with the store's options. */
+    /** Calls {@link #delete(byte[], long, WriteOptions)} with the default options. */
     default long delete(byte[] key, long expectedVersion) {
         return delete(key, expectedVersion, WriteOptions.defaults());
     }
 
-    /** {@link #delete(ByteBuffer, long, WriteOptions)} with the store's options. */
+    /** Calls {@link #delete(ByteBuffer, long, WriteOptions)} with the default options. */
     default long delete(ByteBuffer key, long expectedVersion) {
         return delete(key, expectedVersion, WriteOptions.defaults());
     }
@@ -331,16 +330,15 @@ public interface Stave extends StaveReader {
     // ------------------------------------------------------------------------------------------- range deletes
 
     /**
-     * Removes all keys between two bounds, in the order of {@link #range}. Walks over the keys, without their values,
-     * and writes a record of 20 bytes and the key for each; merges then free the space.
+     * Deletes all keys between two bounds, in the order of {@link #range}. Scans the keys without their values and
+     * writes one tombstone for each, of 20 bytes plus the key. Merges reclaim the space later.
      *
-     * <p>Each key is removed as by {@link #delete(byte[])}, but not all at one moment: they go in batches of 64 KiB, so
-     * that other writers hardly wait, and a reader, or a crash, may find the first ones gone and the others there. A
-     * key that is put during this call may be removed or not. When the call returns, all are gone that were there when
-     * it began, as durable as one delete with these options; it takes one force. If it throws, call it again.
+     * <p>The operation is not atomic. Keys are deleted in 64 KiB batches so that other writers are barely delayed, and
+     * a concurrent reader or a crash can observe a partial result. A key that is put during the call may or may not be
+     * deleted. On return, every key that existed at the start is gone, as durably as after a single delete with these
+     * options and at the cost of one fsync. If the call throws, retry it.
      *
-     * <p>To remove them all at one moment, put them into one {@link Batch}, which has room for a million keys of 40
-     * bytes:
+     * <p>To delete the keys atomically, add them to one {@link Batch}, which has room for a million 40-byte keys:
      *
      * <pre>{@code
      * Batch all = new Batch();
@@ -350,10 +348,10 @@ public interface Stave extends StaveReader {
      * store.apply(all);
      * }</pre>
      *
-     * @param from the smallest key, if it exists; null to begin with the first there is
-     * @param to the key to end before; null to end with the last there is
-     * @param options what these writes do differently
-     * @return how many keys were removed
+     * @param from the inclusive lower bound, or null for none
+     * @param to the exclusive upper bound, or null for none
+     * @param options options for these writes
+     * @return the number of keys deleted
      * @since 0.3
      */
     default long deleteRange(byte @Nullable [] from, byte @Nullable [] to, WriteOptions options) {
@@ -361,7 +359,7 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * Removes all keys between two bounds: {@link #deleteRange(byte[], byte[], WriteOptions)} with the store's options.
+     * Calls {@link #deleteRange(byte[], byte[], WriteOptions)} with the default options.
      *
      * @since 0.3
      */
@@ -370,11 +368,11 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * Removes all keys that begin with some bytes, as {@link #deleteRange(byte[], byte[], WriteOptions)}.
+     * Deletes all keys that have a prefix, like {@link #deleteRange(byte[], byte[], WriteOptions)}.
      *
-     * @param prefix what the keys begin with; empty for all
-     * @param options what these writes do differently
-     * @return how many keys were removed
+     * @param prefix the prefix; empty for all keys
+     * @param options options for these writes
+     * @return the number of keys deleted
      * @since 0.3
      */
     default long deletePrefix(byte[] prefix, WriteOptions options) {
@@ -382,8 +380,7 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * Removes all keys that begin with some bytes: {@link #deletePrefix(byte[], WriteOptions)} with the store's
-     * options.
+     * Calls {@link #deletePrefix(byte[], WriteOptions)} with the default options.
      *
      * @since 0.3
      */
@@ -394,27 +391,27 @@ public interface Stave extends StaveReader {
     // ------------------------------------------------------------------------------------------------- updates
 
     /**
-     * Replaces the value of a key by what a function makes of it, if nobody wrote in between, else begins again with
-     * the value that is there then. So no write is lost. Threads that update one key at a time take turns.
+     * Atomically replaces the value of a key with the result of a function. If the key changes concurrently, the
+     * function is retried with the new value, so no write is lost. Threads that contend for the same key take turns.
      *
      * <pre>{@code
      * store.update(key, value -> value == null ? first : append(value, more));
      * }</pre>
      *
      * @param key the key
-     * @param function is given the value, in an array of its own, or null if the key is absent, and returns the new
-     *     one, or null to remove the key. May be called more than once; it should be brief and change nothing but its
-     *     array. What it throws reaches the caller, and nothing is written
-     * @param options what the write does differently
-     * @return what the function returned last
-     * @throws IllegalStateException if the function writes the key itself each time, and so would be called for ever
+     * @param function receives a copy of the current value, or null if the key is absent, and returns the new value, or
+     *     null to delete the key. It may be called more than once, so it should be fast and modify nothing but its
+     *     argument. If it throws, nothing is written and the exception propagates to the caller
+     * @param options options for this write
+     * @return the result of the last call to the function
+     * @throws IllegalStateException if the function itself writes the key on every call, which would retry forever
      * @since 0.2
      */
     byte @Nullable [] update(byte[] key, UnaryOperator<byte @Nullable []> function, WriteOptions options);
 
     /**
-     * Replaces a value and leaves its expiry as it is: {@link #update(byte[], UnaryOperator, WriteOptions)} with the
-     * store's options and {@link WriteOptions#keepExpiry(boolean)}.
+     * Calls {@link #update(byte[], UnaryOperator, WriteOptions)} with the default options plus
+     * {@link WriteOptions#keepExpiry(boolean)}, so the key keeps its expiry.
      *
      * @since 0.2
      */
@@ -423,15 +420,15 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * Adds to a number, as {@link #update(byte[], UnaryOperator, WriteOptions)}. It is kept as {@link Codec#LONG} has
-     * it, and an absent key counts as 0.
+     * Atomically adds to a counter, using {@link #update(byte[], UnaryOperator, WriteOptions)}. The counter is encoded
+     * with {@link Codec#LONG}, and an absent key counts as 0.
      *
      * @param key the key
-     * @param by what to add; may be negative
-     * @param options what the write does differently
-     * @return the sum
-     * @throws ArithmeticException if the sum is too large or too small for a long; the number remains as it was
-     * @throws IllegalArgumentException if the value is no such number, besides the length of the key
+     * @param by the amount to add; may be negative
+     * @param options options for this write
+     * @return the new value
+     * @throws ArithmeticException if the result overflows a long; the counter is left unchanged
+     * @throws IllegalArgumentException if the current value is not a counter or the key length is out of range
      * @since 0.2
      */
     default long increment(byte[] key, long by, WriteOptions options) {
@@ -443,8 +440,8 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * Adds to a number and leaves its expiry as it is: {@link #increment(byte[], long, WriteOptions)} with the store's
-     * options and {@link WriteOptions#keepExpiry(boolean)}.
+     * Calls {@link #increment(byte[], long, WriteOptions)} with the default options plus
+     * {@link WriteOptions#keepExpiry(boolean)}, so the key keeps its expiry.
      *
      * @since 0.2
      */
@@ -455,35 +452,35 @@ public interface Stave extends StaveReader {
     // -------------------------------------------------------------------------------------------------- expiry
 
     /**
-     * Changes when the value of a key expires, and nothing else. The record is read and written again within the store,
-     * value included, if nobody wrote in between, else again from the start. So it costs what a read and a put cost.
+     * Changes the expiry of a key without changing its value. The whole record is read and rewritten, with a retry if
+     * the key changes concurrently, so this costs a read plus a put.
      *
      * @param key the key
-     * @param expiry from when on the key is absent, rounded down to milliseconds, at once if past; null to have it
-     *     never expire
-     * @param options what this write does differently; a time to live or an expiry in it is ignored
+     * @param expiry the new expiry, rounded down to milliseconds, or null to never expire. An instant in the past
+     *     expires the key immediately
+     * @param options options for this write; any time to live or expiry in them is ignored
      * @return the version of this write, or {@link #NO_VERSION} if the key is absent
      */
     long setExpiry(byte[] key, @Nullable Instant expiry, WriteOptions options);
 
-    /** Changes when a value expires, as {@link #setExpiry(byte[], Instant, WriteOptions)}. */
+    /** The {@code ByteBuffer} variant of {@link #setExpiry(byte[], Instant, WriteOptions)}. */
     long setExpiry(ByteBuffer key, @Nullable Instant expiry, WriteOptions options);
 
-    /** {@link #setExpiry(byte[], Instant, WriteOptions)} with the store's options. */
+    /** Calls {@link #setExpiry(byte[], Instant, WriteOptions)} with the default options. */
     default long setExpiry(byte[] key, @Nullable Instant expiry) {
         return setExpiry(key, expiry, WriteOptions.defaults());
     }
 
-    /** {@link #setExpiry(ByteBuffer, Instant, WriteOptions)} with the store's options. */
+    /** Calls {@link #setExpiry(ByteBuffer, Instant, WriteOptions)} with the default options. */
     default long setExpiry(ByteBuffer key, @Nullable Instant expiry) {
         return setExpiry(key, expiry, WriteOptions.defaults());
     }
 
     /**
-     * Returns the durability of writes that name none: {@link Options#durability()} of the options that the store was
+     * Returns the durability of writes that do not specify one: the {@link Options#durability()} that the store was
      * opened with.
      *
-     * @return that durability; {@link Durability#SYNC} in an implementation that does not override this method
+     * @return the default durability, or {@link Durability#SYNC} if an implementation does not override this method
      * @since 0.4
      */
     default Durability durability() {
@@ -493,29 +490,29 @@ public interface Stave extends StaveReader {
     // ------------------------------------------------------------------------------------------------- batches
 
     /**
-     * Applies all writes of a batch, if all its conditions hold, or none of them (I5). After a crash all are there or
-     * none is, and whoever reads one of them reads the others, or later ones, from then on: on the same thread or on
-     * another one that the first has told. No read waits for that. Reads nothing from disk but what the conditions ask
-     * for.
+     * Atomically applies all writes of a batch if all its conditions hold, and otherwise none (I5). After a crash,
+     * either all of the writes are present or none is. Once a read has seen one of them, every later read, on that
+     * thread or one that synchronizes with it, sees the others or newer values; reads do not block for this. Only the
+     * conditions may read from disk.
      *
-     * <p>The durability is that of the batch as a whole. Its versions follow each other without a gap. A refusal is
-     * given after every write that it rests on was acknowledged, and so is the answer to a batch of conditions without
-     * writes. A batch with neither does nothing: it is applied, with no version, and forces nothing.
+     * <p>The durability applies to the batch as a whole, and its versions are consecutive. A failed condition, or the
+     * result of a batch that has only conditions, is reported after every write it depends on is acknowledged. An empty
+     * batch succeeds without a version or an fsync.
      *
-     * <p>A batch is written, forced and published as one group: the larger it is, the longer do other writers wait for
-     * it. Beyond 256 KiB its records are copied into memory outside the heap, which is given back afterwards.
+     * <p>A batch is appended, synced and published as one group, so a large batch delays other writers. Above 256 KiB
+     * its records are copied to temporary off-heap memory.
      *
-     * @param batch what to write, and on what conditions
-     * @param options what this batch does differently
-     * @return whether it was applied, its versions, and if not, the condition that did not hold
-     * @throws IllegalArgumentException if {@code options} name an expiry or a time to live: each put of the batch has
-     *     its own
-     * @throws CorruptionException if the record of a key with a condition does not verify; nothing was applied, as
-     *     after any exception but {@link StoreFailedException}
+     * @param batch the writes and conditions
+     * @param options options for the batch as a whole
+     * @return the versions of the writes, or the condition that failed
+     * @throws IllegalArgumentException if {@code options} set an expiry or a time to live, which belong on the
+     *     individual puts
+     * @throws CorruptionException if the record checked by a condition fails verification. Nothing was applied, as with
+     *     any exception other than {@link StoreFailedException}
      */
     BatchResult apply(Batch batch, WriteOptions options);
 
-    /** Applies a batch: {@link #apply(Batch, WriteOptions)} with the store's options. */
+    /** Calls {@link #apply(Batch, WriteOptions)} with the default options. */
     default BatchResult apply(Batch batch) {
         return apply(batch, WriteOptions.defaults());
     }
@@ -553,79 +550,78 @@ public interface Stave extends StaveReader {
     // ------------------------------------------------------------------------------------- asynchronous writes
 
     /**
-     * Sets the value of a key without waiting for the disk. Key and value are copied before the call returns.
+     * Sets the value of a key without waiting for the disk. The key and value are copied before the call returns.
      *
-     * <p>Futures complete once the write is acknowledged, in the order of their versions, on one thread of the store.
-     * Dependents that run there must not block it, nor close the store: give such work to another thread with the
-     * {@code Async} methods of {@link CompletableFuture}. Cancelling a future does not take the write back.
-     * {@link #close()} completes all futures before it returns.
+     * <p>Futures complete when their writes are acknowledged, in version order, on a single thread owned by the store.
+     * Dependent actions that run on that thread must not block or close the store; use the {@code Async} methods of
+     * {@link CompletableFuture} for such work. Cancelling a future does not undo the write. {@link #close()} completes
+     * all futures before it returns.
      *
      * @param key the key
      * @param value the value
-     * @param options what this write does differently, and whether to wait or to refuse when too much is under way
-     * @return completes with the version of this write, or exceptionally if it fails
-     * @throws StoreBusyException if {@link Options#asyncBytes()} are under way and {@code options} say to refuse, or
-     *     this is the thread that completes futures
-     * @throws StoreFailedException if the store has stopped writing before this call
+     * @param options options for this write, including whether to block or fail when too many bytes are in flight
+     * @return a future that completes with the version of this write, or exceptionally if the write fails
+     * @throws StoreBusyException if {@link Options#asyncBytes()} bytes are in flight, and either {@code options}
+     *     specify {@link Overflow#REFUSE} or the caller is the thread that completes futures
+     * @throws StoreFailedException if the store has already stopped accepting writes
      */
     CompletableFuture<Long> putAsync(byte[] key, byte[] value, WriteOptions options);
 
-    /** Sets a value, as {@link #putAsync(byte[], byte[], WriteOptions)}. */
+    /** The {@code ByteBuffer} variant of {@link #putAsync(byte[], byte[], WriteOptions)}. */
     CompletableFuture<Long> putAsync(ByteBuffer key, ByteBuffer value, WriteOptions options);
 
-    /** {@link #putAsync(byte[], byte[], WriteOptions)} with the store's options. */
+    /** Calls {@link #putAsync(byte[], byte[], WriteOptions)} with the default options. */
     default CompletableFuture<Long> putAsync(byte[] key, byte[] value) {
         return putAsync(key, value, WriteOptions.defaults());
     }
 
-    /** {@link #putAsync(ByteBuffer, ByteBuffer, WriteOptions)} with the store's options. */
+    /** Calls {@link #putAsync(ByteBuffer, ByteBuffer, WriteOptions)} with the default options. */
     default CompletableFuture<Long> putAsync(ByteBuffer key, ByteBuffer value) {
         return putAsync(key, value, WriteOptions.defaults());
     }
 
     /**
-     * Removes a key without waiting for the disk: to {@link #delete(byte[], WriteOptions)} what
-     * {@link #putAsync(byte[], byte[], WriteOptions)} is to {@code put}.
+     * The asynchronous variant of {@link #delete(byte[], WriteOptions)}. See {@link #putAsync(byte[], byte[],
+     * WriteOptions)} for how futures complete.
      *
      * @param key the key
-     * @param options what this write does differently, and whether to wait or to refuse when too much is under way
-     * @return completes with the version of this write, or {@link #NO_VERSION} if the key was absent
-     * @throws StoreBusyException as {@code putAsync}
-     * @throws StoreFailedException if the store has stopped writing before this call
+     * @param options options for this write, including whether to block or fail when too many bytes are in flight
+     * @return a future that completes with the version of this write, or {@link #NO_VERSION} if the key was absent
+     * @throws StoreBusyException as for {@code putAsync}
+     * @throws StoreFailedException if the store has already stopped accepting writes
      */
     CompletableFuture<Long> deleteAsync(byte[] key, WriteOptions options);
 
-    /** Removes a key, as {@link #deleteAsync(byte[], WriteOptions)}. */
+    /** The {@code ByteBuffer} variant of {@link #deleteAsync(byte[], WriteOptions)}. */
     CompletableFuture<Long> deleteAsync(ByteBuffer key, WriteOptions options);
 
-    /** {@link #deleteAsync(byte[], WriteOptions)} with the store's options. */
+    /** Calls {@link #deleteAsync(byte[], WriteOptions)} with the default options. */
     default CompletableFuture<Long> deleteAsync(byte[] key) {
         return deleteAsync(key, WriteOptions.defaults());
     }
 
-    /** {@link #deleteAsync(ByteBuffer, WriteOptions)} with the store's options. */
+    /** Calls {@link #deleteAsync(ByteBuffer, WriteOptions)} with the default options. */
     default CompletableFuture<Long> deleteAsync(ByteBuffer key) {
         return deleteAsync(key, WriteOptions.defaults());
     }
 
     /**
-     * Sets a value conditionally without waiting for the disk: to {@link #compareAndSet(byte[], long, byte[],
-     * WriteOptions)} what {@link #putAsync(byte[], byte[], WriteOptions)} is to {@code put}. The record of the key is
-     * read by the calling thread.
+     * The asynchronous variant of {@link #compareAndSet(byte[], long, byte[], WriteOptions)}. The key's current record
+     * is read on the calling thread. See {@link #putAsync(byte[], byte[], WriteOptions)} for how futures complete.
      *
      * @param key the key
-     * @param expectedVersion version of the value to replace, or {@link #NO_VERSION} to put only if the key is absent
+     * @param expectedVersion the version of the value to replace, or {@link #NO_VERSION} if the key must be absent
      * @param value the value
-     * @param options what this write does differently, and whether to wait or to refuse when too much is under way
-     * @return completes with the version of this write, or {@link #NO_VERSION} if it was not applied
-     * @throws StoreBusyException as {@code putAsync}
-     * @throws StoreFailedException if the store has stopped writing before this call
+     * @param options options for this write, including whether to block or fail when too many bytes are in flight
+     * @return a future that completes with the version of this write, or {@link #NO_VERSION} if it was not applied
+     * @throws StoreBusyException as for {@code putAsync}
+     * @throws StoreFailedException if the store has already stopped accepting writes
      * @since 0.2
      */
     CompletableFuture<Long> compareAndSetAsync(byte[] key, long expectedVersion, byte[] value, WriteOptions options);
 
     /**
-     * Sets a value conditionally, as {@link #compareAndSetAsync(byte[], long, byte[], WriteOptions)}.
+     * The {@code ByteBuffer} variant of {@link #compareAndSetAsync(byte[], long, byte[], WriteOptions)}.
      *
      * @since 0.2
      */
@@ -633,7 +629,7 @@ public interface Stave extends StaveReader {
             ByteBuffer key, long expectedVersion, ByteBuffer value, WriteOptions options);
 
     /**
-     * {@link #compareAndSetAsync(byte[], long, byte[], WriteOptions)} with the store's options.
+     * Calls {@link #compareAndSetAsync(byte[], long, byte[], WriteOptions)} with the default options.
      *
      * @since 0.2
      */
@@ -642,7 +638,7 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * {@link #compareAndSetAsync(ByteBuffer, long, ByteBuffer, WriteOptions)} with the store's options.
+     * Calls {@link #compareAndSetAsync(ByteBuffer, long, ByteBuffer, WriteOptions)} with the default options.
      *
      * @since 0.2
      */
@@ -651,13 +647,13 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * Sets the value of an absent key without waiting for the disk: {@link #compareAndSetAsync(byte[], long, byte[],
-     * WriteOptions)} expecting {@link #NO_VERSION}.
+     * Sets the value of a key only if it is absent, without waiting for the disk. Equivalent to
+     * {@link #compareAndSetAsync(byte[], long, byte[], WriteOptions)} with {@link #NO_VERSION}.
      *
      * @param key the key
      * @param value the value
-     * @param options what this write does differently, and whether to wait or to refuse when too much is under way
-     * @return completes with the version of this write, or {@link #NO_VERSION} if the key was present
+     * @param options options for this write, including whether to block or fail when too many bytes are in flight
+     * @return a future that completes with the version of this write, or {@link #NO_VERSION} if the key was present
      * @since 0.2
      */
     default CompletableFuture<Long> putIfAbsentAsync(byte[] key, byte[] value, WriteOptions options) {
@@ -665,7 +661,7 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * Sets the value of an absent key, as {@link #putIfAbsentAsync(byte[], byte[], WriteOptions)}.
+     * The {@code ByteBuffer} variant of {@link #putIfAbsentAsync(byte[], byte[], WriteOptions)}.
      *
      * @since 0.2
      */
@@ -674,7 +670,7 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * {@link #putIfAbsentAsync(byte[], byte[], WriteOptions)} with the store's options.
+     * Calls {@link #putIfAbsentAsync(byte[], byte[], WriteOptions)} with the default options.
      *
      * @since 0.2
      */
@@ -683,7 +679,7 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * {@link #putIfAbsentAsync(ByteBuffer, ByteBuffer, WriteOptions)} with the store's options.
+     * Calls {@link #putIfAbsentAsync(ByteBuffer, ByteBuffer, WriteOptions)} with the default options.
      *
      * @since 0.2
      */
@@ -692,21 +688,21 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * Applies a batch without waiting for the disk: to {@link #apply(Batch, WriteOptions)} what
-     * {@link #putAsync(byte[], byte[], WriteOptions)} is to {@code put}. The batch is copied before the call returns.
-     * What the conditions ask for is read by the calling thread. All its bytes count as under way, so one larger than
-     * {@link Options#asyncBytes()} is accepted when nothing else is.
+     * The asynchronous variant of {@link #apply(Batch, WriteOptions)}. The batch is copied, and the records for its
+     * conditions are read, on the calling thread. The whole batch counts as in flight, so one larger than
+     * {@link Options#asyncBytes()} is accepted only when no other write is. See {@link #putAsync(byte[], byte[],
+     * WriteOptions)} for how futures complete.
      *
-     * @param batch what to write, and on what conditions
-     * @param options what this batch does differently, and whether to wait or to refuse when too much is under way
-     * @return completes with whether it was applied, in the order of the versions, or exceptionally if it fails
-     * @throws StoreBusyException as {@code putAsync}
-     * @throws CorruptionException if the record of a key with a condition does not verify; nothing was applied
-     * @throws StoreFailedException if the store has stopped writing before this call
+     * @param batch the writes and conditions
+     * @param options options for the batch, including whether to block or fail when too many bytes are in flight
+     * @return a future that completes with the result, in version order, or exceptionally if the write fails
+     * @throws StoreBusyException as for {@code putAsync}
+     * @throws CorruptionException if the record checked by a condition fails verification; nothing was applied
+     * @throws StoreFailedException if the store has already stopped accepting writes
      */
     CompletableFuture<BatchResult> applyAsync(Batch batch, WriteOptions options);
 
-    /** {@link #applyAsync(Batch, WriteOptions)} with the store's options. */
+    /** Calls {@link #applyAsync(Batch, WriteOptions)} with the default options. */
     default CompletableFuture<BatchResult> applyAsync(Batch batch) {
         return applyAsync(batch, WriteOptions.defaults());
     }
@@ -714,11 +710,11 @@ public interface Stave extends StaveReader {
     // -------------------------------------------------------------------------------------- spaces and types
 
     /**
-     * The part of this store that has a name, with keys of its own.
+     * Returns the key space with the given name.
      *
-     * @param name any text but an empty one, or one with a zero character
-     * @return the space, which exists by its keys alone
-     * @throws IllegalArgumentException if the name is no such text
+     * @param name a non-empty string without NUL characters
+     * @return the space, which does not need to be created first
+     * @throws IllegalArgumentException if the name is invalid
      * @since 0.2
      */
     default KeySpace space(String name) {
@@ -726,14 +722,14 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * Shows this store with keys and values of other types than bytes, as a map too. All keys in the store must be of
-     * that type; {@link KeySpace#typed} does the same for a space.
+     * Returns a typed view of this store, which is also usable as a map. Every key in the store must be of the key
+     * type; use {@link KeySpace#typed} for a view of one space.
      *
-     * @param keys turns keys into bytes
-     * @param values turns values into bytes
-     * @param <K> the type of the keys
-     * @param <V> the type of the values
-     * @return the same keys and values
+     * @param keys the key codec
+     * @param values the value codec
+     * @param <K> the key type
+     * @param <V> the value type
+     * @return the typed view
      * @since 0.2
      */
     default <K, V> TypedStave<K, V> typed(Codec<K> keys, Codec<V> values) {
@@ -743,11 +739,11 @@ public interface Stave extends StaveReader {
     // ----------------------------------------------------------------------------------------------- iteration
 
     /**
-     * Opens a snapshot: the store as it is at one moment during this call, to be walked over while writes and merges go
-     * on. Every write acknowledged before this call is seen. Forces nothing, and waits for no merge; the group of
-     * writes that is being committed is waited for. Works on a store that has stopped writing, too.
+     * Opens a point-in-time snapshot that can be read while writes and merges continue. It includes every write
+     * acknowledged before this call. Opening waits for the group of writes being committed, but does not fsync or wait
+     * for merges. It works even if the store has stopped accepting writes.
      *
-     * @return the snapshot, to be closed by the caller
+     * @return the snapshot, which the caller must close
      * @throws StoreClosedException if the store is closed
      */
     Snapshot snapshot();
@@ -755,123 +751,122 @@ public interface Stave extends StaveReader {
     // ----------------------------------------------------------------------------------------------- the store
 
     /**
-     * Forces to stable storage every write that was acknowledged before this call, whatever its durability.
+     * Fsyncs every write acknowledged before this call, regardless of its durability mode.
      *
-     * @throws StoreFailedException if the force fails, or one did before; the store then takes no more writes
+     * @throws StoreFailedException if this or an earlier fsync failed; the store then accepts no more writes
      */
     void sync();
 
     /**
-     * Says whether the store does its work, and what to do if not. Asks the file system once for the space that is
-     * left, reads no key and waits for no lock: a probe may call it each second, from any thread, also while writes
-     * hang on a slow disk.
+     * Reports whether the store is healthy, and what to do if it is not. This queries the file system for free space,
+     * but reads no keys and takes no locks, so a probe can call it every second from any thread, even while writes are
+     * stuck on a slow disk.
      *
-     * @return the health as of now; of a store that is closed too: this method never throws
+     * @return the current health. This method also works on a closed store and never throws
      *     {@link StoreClosedException}
      */
     StoreHealth health();
 
     /**
-     * Plans a merge of all segments that are worth it, and does nothing else but find what has expired.
+     * Plans a merge of all segments worth merging. Its only side effect is to detect expired values.
      *
      * @return what {@link #merge()} would do now
      */
     MergePlan planMerge();
 
     /**
-     * Plans a merge of the given segments, and does nothing else.
+     * Plans a merge of the given segments without executing it.
      *
-     * @param segmentIds ids of live segments: {@link SegmentStats#id()}
+     * @param segmentIds ids of live segments, from {@link SegmentStats#id()}
      * @return what {@link #merge(Collection)} would do now
-     * @throws IllegalArgumentException if an id is not that of a live segment
+     * @throws IllegalArgumentException if an id does not belong to a live segment
      */
     MergePlan planMerge(Collection<Long> segmentIds);
 
     /**
-     * Merges all segments that are worth it: their live records are copied to new segments and the old ones deleted,
-     * which frees the space of dead records and of tombstones that nothing needs any more (I6, I7). Reads and writes go
-     * on meanwhile; a second merge waits for the first. If the active segment is among them, it is sealed first. Does
-     * nothing if nothing can be reclaimed.
+     * Merges (compacts) all segments worth merging. Their live records are copied to new segments and the old ones are
+     * deleted, which reclaims dead records and obsolete tombstones (I6, I7). The active segment is sealed first if it
+     * is included. Reads and writes continue during the merge, and concurrent merges run one at a time. Does nothing if
+     * there is nothing to reclaim.
      *
-     * <p>There is no need to call it: by {@link Options#mergePolicy(MergePolicy)} the store merges of its own accord,
-     * in small rounds, what is worth it. Called by hand, it merges all garbage, without regard to any limit of the
-     * policy. A tombstone that is still needed when its segment's turn comes, and not any more when those after it have
-     * gone, waits for the next merge.
+     * <p>Calling this is normally unnecessary, because the store merges incrementally in the background according to
+     * its {@linkplain Options#mergePolicy(MergePolicy) merge policy}. A manual merge ignores the policy's limits and
+     * collects all garbage. A tombstone that becomes obsolete only after its own segment has been processed remains
+     * until the next merge.
      *
-     * @return what was done
-     * @throws StoreFullException if there is no space for the copies. A merge goes segment by segment where space is
-     *     short; what was merged before stays merged, the rest stays as it was, and nothing is lost
-     * @throws StoreIOException if a segment cannot be written; likewise. One that cannot be read is left out and named
-     *     in the report
-     * @throws StoreFailedException if a force fails, or one did before
+     * @return the result of the merge
+     * @throws StoreFullException if there is no space for the output. When space is short, the merge proceeds one
+     *     segment at a time; completed work is kept, the remaining segments are unchanged, and no data is lost
+     * @throws StoreIOException if an output segment cannot be written, with the same guarantees. An unreadable input is
+     *     skipped and listed in the report instead
+     * @throws StoreFailedException if an fsync fails or has failed before
      */
     MergeReport merge();
 
     /**
-     * Merges the given segments, as {@link #merge()}, as far as there is anything to reclaim in them. Tombstones are
-     * dropped only where the other segments allow it. If the active segment is among them, it is sealed first.
+     * Merges those of the given segments that have anything to reclaim, like {@link #merge()}. Tombstones are dropped
+     * only if no other segment still needs them. The active segment is sealed first if it is included.
      *
-     * @param segmentIds ids of live segments, as in {@link MergePlan#segmentIds()}
-     * @return what was done
-     * @throws IllegalArgumentException if an id is not that of a live segment
+     * @param segmentIds ids of live segments, for example from {@link MergePlan#segmentIds()}
+     * @return the result of the merge
+     * @throws IllegalArgumentException if an id does not belong to a live segment
      */
     MergeReport merge(Collection<Long> segmentIds);
 
     /**
-     * Takes a checkpoint: makes {@code directory} hold what the store holds at one moment during this call, forced to
-     * stable storage. Each segment is verified record by record when it is brought. Every write acknowledged before
-     * this call is in it, and of each batch all or nothing.
+     * Writes a durable, point-in-time copy of the store to {@code directory}. The checkpoint includes every write
+     * acknowledged before this call, and never part of a batch. Each segment is verified record by record as it is
+     * added. Reads, writes and merges continue; writers pause for one fsync.
      *
-     * <p>The files are shared with the store where the file system can do that, by hard links, and copied where not;
-     * they never change. A shared file has one owner and one set of permissions: changed in the checkpoint, they are
-     * changed in the store, which may then be unable to open it. {@link #checkpointCopy} shares none. If the directory
-     * holds an earlier checkpoint of this store, only the segments that it lacks are brought, and those that the store
-     * does not have any more are deleted; a crash leaves the earlier one or the new one. Reads, writes and merges go
-     * on; writers wait for one force.
+     * <p>The store's immutable files are hard-linked where the file system allows it, and copied otherwise. Linked
+     * files share their owner and permissions, so changing those in the checkpoint can make the store unable to open
+     * its own files; {@link #checkpointCopy} avoids this.
      *
-     * <p>A checkpoint can be read as it is, with {@link #openReadOnly(Path)}. Opened for writing it becomes a store of
-     * its own, and no checkpoint is taken in it any more. A checkpoint that shares files with the store is no backup of
-     * its disk: have {@code directory} on another one, or copy it there.
+     * <p>If the directory holds an earlier checkpoint of this store, it is updated incrementally: missing segments are
+     * added and obsolete ones deleted. A crash leaves either the old checkpoint or the new one.
      *
-     * @param directory where to; created if it is missing
-     * @return what it holds, and what was brought
-     * @throws IllegalArgumentException if the directory holds anything else of Stave's: another store, a store that has
-     *     been written to, or a checkpoint of one that has gone another way since
-     * @throws StoreLockedException if somebody has {@code directory} open for writing
-     * @throws StoreFullException if there is no space for it; what was written is deleted again
-     * @throws StoreIOException if a file cannot be read or written; the store itself goes on, whatever happens to the
-     *     other directory
-     * @throws CorruptionException if a record of the store does not verify, or {@code directory} holds what cannot be
-     *     read
-     * @throws StoreFailedException if the store has stopped writing
+     * <p>A checkpoint can be read in place with {@link #openReadOnly(Path)}. Opening it for writing turns it into an
+     * independent store, which can no longer be updated as a checkpoint. A hard-linked checkpoint does not protect
+     * against disk failure; for a backup, put {@code directory} on another disk or copy it there.
+     *
+     * @param directory the destination, which is created if missing
+     * @return the contents of the checkpoint and the work done
+     * @throws IllegalArgumentException if the directory holds a different store, a store that has been written to, or a
+     *     checkpoint from which this store's history has diverged
+     * @throws StoreLockedException if {@code directory} is open for writing
+     * @throws StoreFullException if the destination runs out of space; the files written so far are deleted
+     * @throws StoreIOException if a file cannot be read or written. Failures in the destination never affect this store
+     * @throws CorruptionException if a record of this store fails verification, or the contents of {@code directory}
+     *     are corrupt
+     * @throws StoreFailedException if the store has stopped accepting writes
      */
     CheckpointReport checkpoint(Path directory);
 
     /**
-     * Takes a checkpoint as {@link #checkpoint} does, with files of its own: none is shared with the store, whatever
-     * the file system can do. Those that an earlier checkpoint in the directory shares are replaced by copies.
+     * Takes a checkpoint like {@link #checkpoint}, but always copies files instead of linking them. Hard links left by
+     * an earlier checkpoint in the directory are replaced with copies.
      *
-     * @param directory where to; created if it is missing
-     * @return what it holds, and what was brought
+     * @param directory the destination, which is created if missing
+     * @return the contents of the checkpoint and the work done
      * @since 0.2
      */
     default CheckpointReport checkpointCopy(Path directory) {
-        throw new UnsupportedOperationException("this store takes no checkpoints without links");
+        throw new UnsupportedOperationException("this store does not support checkpoints without hard links");
     }
 
     /**
-     * Restores a checkpoint: verifies every record in it, then copies it and verifies the copy. The new store has an
-     * identity of its own. Its keys have the versions they had.
+     * Restores a checkpoint into a new store: verifies every record, copies the files, and verifies the copy. The new
+     * store gets its own id, and keys keep their versions.
      *
-     * @param checkpoint the checkpoint, or a store that was closed; nothing is written there
-     * @param directory where to; created if it is missing, and must not hold a store. If this call fails or the process
-     *     dies, there is none
+     * @param checkpoint a checkpoint or a cleanly closed store, which is not modified
+     * @param directory the destination, which is created if missing and must not hold a store. If the call fails or the
+     *     process dies, no store is left there
      * @return what was copied
-     * @throws IllegalArgumentException if {@code directory} holds a store, or {@code checkpoint} one that was not
-     *     closed
-     * @throws StoreLockedException if somebody is writing in {@code directory}
-     * @throws CorruptionException if anything in the checkpoint does not verify; nothing was written then
-     * @throws StoreFullException if there is no space for it; what was written is deleted again
+     * @throws IllegalArgumentException if {@code directory} holds a store, or {@code checkpoint} is a store that was
+     *     not closed
+     * @throws StoreLockedException if {@code directory} is open for writing
+     * @throws CorruptionException if the checkpoint fails verification; nothing was written
+     * @throws StoreFullException if the destination runs out of space; the files written so far are deleted
      * @throws StoreIOException if a file cannot be read or written
      */
     static CheckpointReport restore(Path checkpoint, Path directory) {
@@ -879,13 +874,13 @@ public interface Stave extends StaveReader {
     }
 
     /**
-     * Closes the store: refuses new calls, waits for those under way and for all futures, forces, seals the active
-     * segment and lets go of the lock. Closing again does nothing. A store that is not closed loses nothing it has
-     * acknowledged, but takes longer to open.
+     * Closes the store: rejects new calls, waits for calls and futures in flight, fsyncs, seals the active segment and
+     * releases the lock. Idempotent. A store that is not closed loses no acknowledged writes, but takes longer to
+     * reopen.
      *
-     * @throws StoreFailedException if the last writes cannot be forced, or could not be in the background and no call
-     *     has said so yet; the store is closed nevertheless and recovers when opened
-     * @throws StoreIOException if a file cannot be closed; the store is closed nevertheless
+     * @throws StoreFailedException if the final fsync fails, or a background fsync failed and no call has reported it
+     *     yet. The store is closed regardless and recovers when it is reopened
+     * @throws StoreIOException if a file cannot be closed; the store is closed regardless
      */
     @Override
     void close();

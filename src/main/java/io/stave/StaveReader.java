@@ -6,15 +6,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be read of an open store: all of a {@link Stave} that changes nothing, and all of a {@link ReadOnlyStave}.
- * Code that only reads takes this, and then works with either.
+ * The read operations common to {@link Stave} and {@link ReadOnlyStave}. Code that only reads should accept this type,
+ * so that it works with both.
  *
- * <p>Keys, values, buffers, threads and exceptions are as {@link Stave} says. After {@link #close()} every method but
- * {@code close} and {@link #recoveryReport()} throws {@link StoreClosedException}; arguments are checked first. Reads
- * throw {@link CorruptionException} if the record does not verify, {@link KeyCollisionException} if it is of another
- * key, and {@link StoreIOException} if it cannot be read.
+ * <p>The rules of {@link Stave} for keys, values, buffers, threads and exceptions apply. After {@link #close()}, every
+ * method except {@code close} and {@link #recoveryReport()} throws {@link StoreClosedException}; arguments are
+ * validated first. Reads throw {@link CorruptionException} if the record fails verification,
+ * {@link KeyCollisionException} if it belongs to another key, and {@link StoreIOException} if it cannot be read.
  *
- * <p>Not meant to be implemented outside this library: releases add methods.
+ * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *
  * @since 0.1
  */
@@ -23,16 +23,16 @@ public interface StaveReader extends AutoCloseable {
     /** {@return the value of a key in a new array, or null if the key is absent} */
     byte @Nullable [] get(byte[] key);
 
-    /** {@return the value of a key in a new big-endian heap buffer, from position 0; or null if the key is absent} */
+    /** {@return the value of a key in a new big-endian heap buffer at position 0, or null if the key is absent} */
     @Nullable
     ByteBuffer get(ByteBuffer key);
 
     /**
-     * Returns the values of many keys. Each is read on its own: writes of other threads, or a refresh, may fall in
-     * between.
+     * Returns the values of several keys. The reads are not atomic as a group: concurrent writes or a refresh may take
+     * effect between them.
      *
-     * @param keys the keys; one may occur more than once
-     * @return a new list with one value for each key, in the same order, null where the key is absent
+     * @param keys the keys, which may contain duplicates
+     * @return a new list with one value per key, in the same order, and null for absent keys
      */
     default List<byte @Nullable []> getAll(List<byte[]> keys) {
         List<byte @Nullable []> values = new ArrayList<>(keys.size());
@@ -51,83 +51,84 @@ public interface StaveReader extends AutoCloseable {
     Entry getEntry(ByteBuffer key);
 
     /**
-     * Lends the value of a key to {@code reader}, in the mapped file, without copying it to the heap. The value is
-     * verified first. It stays readable until {@code reader} returns, whatever is written, deleted or merged meanwhile;
-     * the disk space and memory of what was replaced cannot be freed so long, so {@code reader} should be brief. It may
-     * call any method of the store but {@link #close()}.
+     * Passes the value of a key to {@code reader} as a zero-copy view of the mapped file, after verifying it. The view
+     * stays valid until {@code reader} returns, despite concurrent writes, deletes and merges. Until then, obsolete
+     * disk space and memory cannot be freed, so {@code reader} should return quickly. It may call any method of the
+     * store except {@link #close()}.
      *
      * @param key the key
-     * @param reader called once with the value and its version, on this thread; not called if the key is absent. What
-     *     it throws reaches the caller
-     * @param <R> what the reader makes of the value
-     * @return what {@code reader} returned, or null if the key is absent
+     * @param reader called once on this thread with the value and its version, unless the key is absent. Its exceptions
+     *     propagate to the caller
+     * @param <R> the result type
+     * @return the result of {@code reader}, or null if the key is absent
      */
     <R extends @Nullable Object> @Nullable R read(byte[] key, ValueReader<R> reader);
 
-    /** Lends the value of a key to {@code reader}, as {@link #read(byte[], ValueReader)}. */
+    /** The {@code ByteBuffer} variant of {@link #read(byte[], ValueReader)}. */
     <R extends @Nullable Object> @Nullable R read(ByteBuffer key, ValueReader<R> reader);
 
     /**
-     * Opens the value of a key to read it piece by piece, from any position. Any value can be read so; one that lies in
-     * a segment is copied.
+     * Opens the value of a key for streaming or random access. This works for any value; one stored in a segment is
+     * copied into memory.
      *
      * @param key the key
-     * @return its value, which the caller closes; null if the key is absent
+     * @return a reader, which the caller must close, or null if the key is absent
      */
     @Nullable
     BlobReader openReader(byte[] key);
 
-    /** {@return whether a key is present; looks at the keydir only, and at the record if that has an expiry} */
+    /** {@return whether a key is present} Consults only the keydir, unless the value has an expiry. */
     boolean contains(byte[] key);
 
-    /** {@return whether a key is present; looks at the keydir only, and at the record if that has an expiry} */
+    /** {@return whether a key is present} Consults only the keydir, unless the value has an expiry. */
     boolean contains(ByteBuffer key);
 
     /**
-     * The keys between two bounds, in the order of their unsigned bytes.
+     * Returns the keys between two bounds, in unsigned lexicographic order.
      *
-     * @param from the smallest key, if it exists; null to begin with the first there is
-     * @param to the key to end before; null to end with the last there is
-     * @return them, to be walked over in either direction; none if {@code to} is not larger than {@code from}
+     * @param from the inclusive lower bound, or null for none
+     * @param to the exclusive upper bound, or null for none
+     * @return the range, which can be iterated in either direction; empty unless {@code to} is greater than
+     *     {@code from}
      * @since 0.2
      */
     default Range range(byte @Nullable [] from, byte @Nullable [] to) {
-        throw new UnsupportedOperationException("this store does not show its keys in order");
+        throw new UnsupportedOperationException("this store does not support range scans");
     }
 
     /**
-     * The keys that begin with some bytes, in the order of their unsigned bytes.
+     * Returns the keys that have a prefix, in unsigned lexicographic order.
      *
-     * @param prefix what the keys begin with; empty for all
-     * @return them, to be walked over in either direction
+     * @param prefix the prefix; empty for all keys
+     * @return the range, which can be iterated in either direction
      * @since 0.2
      */
     default Range prefix(byte[] prefix) {
-        throw new UnsupportedOperationException("this store does not show its keys in order");
+        throw new UnsupportedOperationException("this store does not support range scans");
     }
 
     /**
-     * The changes of keys that begin with some bytes, to be followed as they come. Whoever has opened the store for
-     * reading only follows what another process writes.
+     * Returns the change feed for the keys that have a prefix. On a read-only store it follows the writes of another
+     * process.
      *
-     * @param prefix what the keys begin with; empty for all
-     * @return them, to begin behind some version
+     * @param prefix the prefix; empty for all keys
+     * @return the feed, on which cursors can be opened after a given version
      * @since 0.2
      */
     default Changes changes(byte[] prefix) {
-        throw new UnsupportedOperationException("this store does not show its changes");
+        throw new UnsupportedOperationException("this store does not support change feeds");
     }
 
     /**
-     * {@return the store in figures, as of now; takes time in proportion to the number of segments. Where the store is
-     * open for reading only they are those of the moment shown, and all figures of writes, forces and merges are 0}
+     * {@return the current statistics} Takes time proportional to the number of segments. For a read-only store they
+     * describe the state being read, and all write, fsync and merge counters are 0.
      */
     Stats stats();
 
-    /** {@return what opening this store found and did; also after {@code close}} */
+    /** {@return what was found and done when this store was opened} Also available after {@code close}. */
     RecoveryReport recoveryReport();
 
-    /** Ends the reading, and whatever else the store is open for. Closing again does nothing. */
+    /** Closes the store. Idempotent. */
     @Override
     void close();
 }

@@ -1,11 +1,11 @@
 package io.stave;
 
 /**
- * An asynchronous write was refused, because too many bytes are under way already ({@link Options#asyncBytes()}).
- * Nothing was written; the same call may succeed a moment later.
+ * Thrown when an asynchronous write is rejected because {@link Options#asyncBytes()} bytes are already in flight.
+ * Nothing was written, and the call can be retried shortly.
  *
- * <p>Thrown if the write asked for {@link Overflow#REFUSE}, or if it was made on the thread that completes futures:
- * that one makes space for the others and can never wait for it.
+ * <p>This happens if the write specified {@link Overflow#REFUSE}, or was made on the thread that completes futures.
+ * That thread is the one that frees capacity, so it can never wait for it.
  *
  * @since 0.1
  */
@@ -16,26 +16,26 @@ public final class StoreBusyException extends StaveException {
     private final long limit;
 
     /**
-     * Describes the shortage.
+     * Creates the exception.
      *
-     * @param underWay bytes of asynchronous writes not completed yet
-     * @param limit how many there may be, {@link Options#asyncBytes()}
+     * @param underWay bytes of asynchronous writes in flight
+     * @param limit the value of {@link Options#asyncBytes()}
      */
     public StoreBusyException(long underWay, long limit) {
         super(
-                "Asynchronous write refused: " + underWay + " bytes of others are under way, the limit is " + limit
+                "Asynchronous write refused: " + underWay + " bytes are already in flight and the limit is " + limit
                         + ". Try again later, use Overflow.BLOCK, or raise Options.asyncBytes.",
                 null);
         this.underWay = underWay;
         this.limit = limit;
     }
 
-    /** {@return the bytes of asynchronous writes that were not completed yet} */
+    /** {@return the bytes of asynchronous writes that were in flight} */
     public long underWay() {
         return underWay;
     }
 
-    /** {@return how many there may be} */
+    /** {@return the maximum bytes allowed in flight} */
     public long limit() {
         return limit;
     }

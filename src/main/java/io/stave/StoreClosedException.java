@@ -1,15 +1,15 @@
 package io.stave;
 
 /**
- * The store was used after {@link Stave#close()}. The call did nothing. To go on, open the store again.
+ * Thrown when a store is used after {@link Stave#close()}. The call had no effect.
  *
  * @since 0.1
  */
 public final class StoreClosedException extends StaveException {
     private static final long serialVersionUID = 1L;
 
-    /** Says so. */
+    /** Creates the exception. */
     public StoreClosedException() {
-        super("The store is closed, and the call did nothing. Open the store again to use it.", null);
+        super("The store is closed; the call had no effect. Reopen the store to use it.", null);
     }
 }

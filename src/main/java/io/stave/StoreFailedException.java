@@ -3,13 +3,13 @@ package io.stave;
 import java.util.Objects;
 
 /**
- * The store has stopped writing, because a force failed or a write could not be undone. {@link #getCause()} is that
- * first failure, however often this is thrown.
+ * Thrown when the store has stopped accepting writes because an fsync failed or a failed write could not be rolled
+ * back. {@link #getCause()} is always the original failure.
  *
- * <p>After a failed force the operating system may have dropped the data and report the next force as a success, so
- * trying again would turn a loss into a lie (I8). Reads of durable data go on. A write that ends with this exception
- * was not acknowledged: after the store is opened again it is there whole or not at all. To heal the store, close it,
- * see to the disk, and open it again.
+ * <p>After a failed fsync the operating system may drop the dirty pages and report success for the next one, so
+ * retrying could hide data loss (I8). Durable data remains readable. A write that throws this exception was not
+ * acknowledged: after reopening, it is either fully present or absent. To recover, close the store, fix the disk
+ * problem, and reopen it.
  *
  * @since 0.1
  */
@@ -17,14 +17,14 @@ public final class StoreFailedException extends StaveException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * Names the first failure.
+     * Creates the exception.
      *
-     * @param cause the failure that stopped the store; its message names the file
+     * @param cause the failure that stopped the store, with the file in its message
      */
     public StoreFailedException(Throwable cause) {
         super(
-                "The store has stopped writing since this failed: " + reason(cause)
-                        + ". Reads go on. Close the store, "
+                "The store has stopped writing after a fatal error: " + reason(cause)
+                        + ". Reads still work. Close the store, "
                         + (cause instanceof OutOfMemoryError ? "give the process more memory" : "check the disk")
                         + ", and open it again.",
                 cause);

@@ -5,9 +5,9 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * There is no space on the disk for a write. The write was undone and left no trace; the store lives on and takes
- * writes again as soon as there is space (I8). Deletes and {@link Stave#merge()} have a reserve of their own to make
- * space with.
+ * Thrown when there is not enough disk space for a write. The write was rolled back completely, and the store accepts
+ * writes again as soon as space is available (I8). Deletes and {@link Stave#merge()} have a reserve of their own, so
+ * they can be used to free space.
  *
  * @since 0.1
  */
@@ -20,11 +20,11 @@ public final class StoreFullException extends StaveException {
     private final long usable;
 
     /**
-     * Describes a shortage that was noticed before anything was written.
+     * Reports a shortage that was detected before writing.
      *
      * @param file the file that has to grow, or the store
-     * @param needed bytes the write needs
-     * @param usable bytes that are left for it, the reserve not counted
+     * @param needed the bytes required
+     * @param usable the bytes available, excluding the reserve
      */
     public StoreFullException(String file, long needed, long usable) {
         super(file + ": no room for " + needed + " bytes, " + usable + " are usable." + ADVICE, null);
@@ -33,21 +33,21 @@ public final class StoreFullException extends StaveException {
     }
 
     /**
-     * Describes a shortage that the operating system reported.
+     * Reports a shortage that the operating system signaled.
      *
-     * @param doing what was being done to which file, as a clause: "appending to …"
-     * @param cause what the operating system reported
+     * @param doing the operation and the file, as a clause such as "appending to …"
+     * @param cause the operating system's error
      */
     public StoreFullException(String doing, IOException cause) {
         this(doing, ADVICE, cause);
     }
 
     /**
-     * Describes a shortage outside the store, which the operating system reported.
+     * Reports a shortage outside the store that the operating system signaled.
      *
-     * @param doing what was being done to which file, as a clause
-     * @param advice what became of it and what to do, a sentence with a space before it
-     * @param cause what the operating system reported
+     * @param doing the operation and the file, as a clause
+     * @param advice a sentence with the outcome and the remedy, starting with a space
+     * @param cause the operating system's error
      */
     public StoreFullException(String doing, String advice, IOException cause) {
         super(doing + ": no room, " + cause.getMessage() + "." + advice, Objects.requireNonNull(cause, "cause"));
@@ -55,12 +55,12 @@ public final class StoreFullException extends StaveException {
         this.usable = UNKNOWN;
     }
 
-    /** {@return the bytes that the write needed, if known} */
+    /** {@return the bytes that the write required, if known} */
     public OptionalLong needed() {
         return needed == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(needed);
     }
 
-    /** {@return the bytes that were left for it, if known} */
+    /** {@return the bytes that were available, if known} */
     public OptionalLong usable() {
         return usable == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(usable);
     }

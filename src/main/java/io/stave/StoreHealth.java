@@ -4,19 +4,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a store does its work, and what to do if it does not: for a probe that asks now and then.
+ * The health of a store and the remedies for any problems, for liveness and readiness probes.
  *
- * <p>{@link #live()} says that this object can still be used: if not, only opening the store again helps.
- * {@link #ready()} says that writes may be sent to it. A store that is live and not ready goes on to answer reads.
+ * <p>{@link #live()} means that this instance is still usable; if not, the store must be reopened. {@link #ready()}
+ * means that it can take writes. A store that is live but not ready still serves reads.
  *
- * @param live whether the store is open: reads are answered
- * @param recovered whether recovery is behind it; as {@code open} returns only then, an open store always has recovered
- * @param writable whether writes are taken: the store is open, no failure has stopped it (I8), and the latest write did
- *     not fail within the last ten seconds for want of file handles or the like
- * @param lastForceSucceeded whether no force has failed since the store was opened; one that did has stopped it
- * @param disk what space is left on the disk; null if the store is closed or the operating system does not say
- * @param problems what is wrong, most important first: each a sentence or two that say what happened and what to do.
- *     Empty if nothing is. Some do not keep a store from being ready: a damaged record concerns its own key alone
+ * @param live whether the store is open and serves reads
+ * @param recovered whether recovery has finished. Always true for an open store, because {@code open} returns only then
+ * @param writable whether writes are accepted: the store is open, has not been stopped by a failure (I8), and its
+ *     latest write did not fail in the last ten seconds for lack of a resource such as file descriptors
+ * @param lastForceSucceeded whether every fsync since the store was opened has succeeded; a failed one stops the store
+ * @param disk the free disk space, or null if the store is closed or the operating system does not report it
+ * @param problems the current problems, most severe first, each with its cause and remedy; empty if there are none. Not
+ *     all of them affect readiness: a corrupt record, for example, affects only its own key
  * @since 0.1
  */
 public record StoreHealth(
@@ -27,27 +27,27 @@ public record StoreHealth(
         @Nullable DiskRoom disk,
         List<String> problems) {
 
-    /** Copies the list. */
+    /** Makes an immutable copy of the list. */
     public StoreHealth {
         problems = List.copyOf(problems);
     }
 
-    /**
-     * {@return whether the disk is known to have space: {@link DiskRoom.Level#AMPLE}, so that no write is held back}
-     */
+    /** {@return whether free space is known to be {@link DiskRoom.Level#AMPLE}, so that writes are not restricted} */
     public boolean diskHeadroom() {
         return disk != null && disk.level() == DiskRoom.Level.AMPLE;
     }
 
-    /** {@return whether writes may be sent: recovered, writable, disk headroom, last force succeeded} */
+    /**
+     * {@return whether the store can take writes: it is recovered and writable, with disk headroom and no failed fsync}
+     */
     public boolean ready() {
         return live && recovered && writable && diskHeadroom() && lastForceSucceeded;
     }
 
     /**
-     * Tells it to a human: one line, and one more for each problem.
+     * Returns a human-readable report: a status line, followed by one line per problem.
      *
-     * @return lines separated by {@code \n}, without one at the end
+     * @return lines separated by {@code \n}, without a trailing newline
      */
     public String describe() {
         StringBuilder text = new StringBuilder(ready() ? "Ready" : live ? "Live, but not ready" : "Closed");

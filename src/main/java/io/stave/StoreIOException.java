@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.Objects;
 
 /**
- * The operating system refused to read or write a file, and no more specific exception tells why. {@link #getCause()}
- * is what it reported. Unless a {@link StoreFailedException} follows, the store goes on.
+ * Thrown for an I/O error that has no more specific exception. {@link #getCause()} is the operating system's error. The
+ * store remains usable unless a {@link StoreFailedException} follows.
  *
  * @since 0.1
  */
@@ -13,10 +13,10 @@ public final class StoreIOException extends StaveException {
     private static final long serialVersionUID = 1L;
 
     /**
-     * Describes what could not be done.
+     * Creates the exception.
      *
-     * @param message names the file, what was tried, and what the user can do
-     * @param cause what the operating system reported
+     * @param message the file, the failed operation, and what the user can do
+     * @param cause the operating system's error
      */
     public StoreIOException(String message, IOException cause) {
         super(message, Objects.requireNonNull(cause, "cause"));

@@ -3,76 +3,78 @@ package io.stave;
 import java.util.Objects;
 
 /**
- * Hears what happens in a store, to page somebody, to count, or to start a backup: {@link Options#listener}. Implement
- * what is of interest; the rest does nothing.
+ * Receives events from a store, for example to raise alerts, update metrics or trigger a backup. Register it with
+ * {@link Options#listener}. All methods do nothing by default.
  *
- * <p><b>Threads and order.</b> One thread of the store, {@code stave-notify}, makes all calls, one at a time, in the
- * order in which things happened as far as there was one. It holds no lock: a method may call the store,
- * {@link Stave#close()} too. No read or write waits for a listener.
+ * <p><b>Threads and ordering.</b> The store's {@code stave-notify} thread makes all calls, one at a time and in the
+ * order of the events, where they have one. It holds no lock, so a listener may call any method of the store, including
+ * {@link Stave#close()}. Reads and writes never wait for a listener.
  *
- * <p><b>Slow or broken listeners</b> do the store no harm. What a method throws is logged and the next call is made as
- * ever. While one takes long, 1,024 notices wait; those that come beyond are dropped, and the log says how many.
- * {@link Stave#close()} waits until what was queued is told, unless a listener calls it, so a method must return; by
- * then the store may refuse calls with {@link StoreClosedException}. After the close nothing is told any more.
+ * <p><b>Slow or failing listeners</b> cannot harm the store. Exceptions are logged, and delivery continues. Up to 1,024
+ * events are queued for a slow listener; further events are dropped, and their number is logged. {@link Stave#close()}
+ * waits for the queue to drain, unless the listener itself calls it, so every method must return eventually. During
+ * that time the store may throw {@link StoreClosedException}. No events are delivered after the store is closed.
  *
- * <p>A store that is open for reading only tells of corruption alone.
+ * <p>A read-only store reports only corruption.
  *
  * @since 0.1
  */
 public interface StoreListener {
 
-    /** Hears nothing. */
+    /** A listener that ignores all events. */
     StoreListener NONE = new StoreListener() {};
 
     /**
-     * A segment is complete, and writes go to a new one. The complete one is forced and sealed in the background.
+     * Called when the log has rolled to a new segment. The previous segment is fsynced and sealed in the background.
      *
-     * @param roll from which segment to which
+     * @param roll the previous and the new segment
      */
     default void rolled(Roll roll) {}
 
     /**
-     * A merge by hand, or a round of the background, has replaced segments. One that could not be carried through tells
-     * of what it had done by then.
+     * Called when a manual merge or a background round has replaced segments. A merge that fails partway reports the
+     * work it completed.
      *
-     * @param report what it did; its inputs are deleted as soon as no reader is left in them
+     * @param report the result. The inputs are deleted once their last reader is done
      */
     default void merged(MergeReport report) {}
 
     /**
-     * Something on disk does not verify: met by a read, by a merge, by a snapshot or by the open, which then fails.
-     * Each place is reported once while the store is open, and of no more than 1,024 places.
+     * Called when a read, merge, snapshot or open finds corrupt data; an open then fails. Each location is reported
+     * once while the store is open, up to 1,024 locations.
      *
-     * @param damage which file, where, and what to do; as whoever met it got it
+     * @param damage the exception that the operation encountered, with the file, the offset and the remedy
      */
     default void corrupted(CorruptionException damage) {}
 
     /**
-     * The space on the disk has come to another {@link DiskRoom.Level}: it is low, or worse, or ample again. The store
-     * looks while it is written to; an idle one does not see a disk fill up, but {@link Stave#health()} does.
+     * Called when free disk space moves to a different {@link DiskRoom.Level}, in either direction. The store checks
+     * only while it is being written to: an idle store does not notice the disk filling up, but {@link Stave#health()}
+     * does.
      *
-     * @param room what is left
+     * @param room the current free space
      */
     default void diskRoomChanged(DiskRoom room) {}
 
     /**
-     * The store has stopped writing, for a force failed or a write could not be undone (I8). Told once.
+     * Called once when the store stops accepting writes because an fsync failed or a write could not be rolled back
+     * (I8).
      *
-     * @param failure as each further write will throw it; its cause is the first failure
+     * @param failure the exception that further writes will throw; its cause is the original failure
      */
     default void stopped(StoreFailedException failure) {}
 
     /**
-     * From which segment to which writes have gone over.
+     * A switch from one segment to the next.
      *
-     * @param fileName name of the new segment's file, in the store's directory
-     * @param previous name of the file of the one that is complete
-     * @param previousLength length of that in bytes
-     * @param nanos how long writers waited for the new one, in nanoseconds
+     * @param fileName name of the new segment within the store's directory
+     * @param previous name of the completed segment
+     * @param previousLength length of the completed segment, in bytes
+     * @param nanos how long writers waited for the new segment, in nanoseconds
      * @since 0.1
      */
     record Roll(String fileName, String previous, long previousLength, long nanos) {
-        /** Rejects null. */
+        /** Rejects null components. */
         public Roll {
             Objects.requireNonNull(fileName, "fileName");
             Objects.requireNonNull(previous, "previous");

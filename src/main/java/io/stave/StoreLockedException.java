@@ -7,10 +7,11 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store is open already, in another process or in this one: a store has one opener at a time.
+ * Thrown when the store is already open for writing, in this process or another.
  *
- * <p>Who holds it is what the holder wrote down when it opened the store. Each part may be unknown, for example when
- * the holder has only just taken the lock. The lock itself ends with its process, so a crash never leaves one behind.
+ * <p>The details of the holder are those it recorded when it opened the store. Any of them may be unknown, for example
+ * if it has only just acquired the lock. The lock is released when its process exits, so a crash never leaves a stale
+ * lock.
  *
  * @since 0.1
  */
@@ -24,11 +25,11 @@ public final class StoreLockedException extends StaveException {
     private final @Nullable Instant since;
 
     /**
-     * Describes the holder.
+     * Creates the exception.
      *
-     * @param store directory of the store
-     * @param pid process id of the holder, or null if unknown
-     * @param host name of the holder's machine, or null if unknown
+     * @param store the store's directory
+     * @param pid the holder's process id, or null if unknown
+     * @param host the holder's host name, or null if unknown
      * @param since when the holder opened the store, or null if unknown
      */
     public StoreLockedException(Path store, @Nullable Long pid, @Nullable String host, @Nullable Instant since) {
@@ -41,8 +42,8 @@ public final class StoreLockedException extends StaveException {
 
     private static String message(Path store, @Nullable Long pid, @Nullable String host, @Nullable Instant since) {
         if (pid == null) {
-            return store + " is open already. Whoever has it has written down no name yet, having opened it just now,"
-                    + " or none that can be read: try again; if that does not help, 'fuser " + store.resolve("LOCK")
+            return store + " is open already. The holder has not recorded its identity yet, or the record is"
+                    + " unreadable. Try again; if the error persists, 'fuser " + store.resolve("LOCK")
                     + "' finds the process.";
         }
         boolean own = pid == ProcessHandle.current().pid();
@@ -50,11 +51,11 @@ public final class StoreLockedException extends StaveException {
                 + " on host " + (host == null ? "(unknown)" : host)
                 + " since " + (since == null ? "(unknown)" : since) + ". "
                 + (own
-                        ? "That is this process's own pid: share the Stave that is open instead of opening another."
+                        ? "That is this process's own pid: share the open Stave instance instead of opening another."
                         : "Close it there or end that process, then open it again.");
     }
 
-    /** {@return the directory of the store, as text} */
+    /** {@return the path of the store's directory} */
     public String store() {
         return store;
     }
@@ -64,7 +65,7 @@ public final class StoreLockedException extends StaveException {
         return pid == UNKNOWN_PID ? OptionalLong.empty() : OptionalLong.of(pid);
     }
 
-    /** {@return the name of the holder's machine, if known} */
+    /** {@return the host name of the holder, if known} */
     public Optional<String> host() {
         return Optional.ofNullable(host);
     }

@@ -4,28 +4,28 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record as it lies in a segment, with what has become of it. What a {@link Visitor} is shown is valid until it
- * returns: one object stands for each record in turn.
+ * A record as stored in a segment, with its current status. One instance is reused for all records, so it is valid only
+ * during the call to the {@link Visitor}.
  *
- * <p>Not meant to be implemented outside this library: releases add methods.
+ * <p>This interface is not meant to be implemented outside the library; future releases may add methods.
  *
  * @since 0.1
  */
 public interface StoredRecord {
 
-    /** What has become of a record. */
+    /** The status of a record. */
     enum Fate {
-        /** The newest of its key: what a read returns. */
+        /** The latest record of its key, which reads return. */
         LIVE,
-        /** The newest of its key, and its expiry has come: the key is absent. */
+        /** The latest record of its key, but expired, so the key is absent. */
         EXPIRED,
-        /** A newer record of its key has taken its place: a merge gives its bytes back. */
+        /** Superseded by a newer record of its key. A merge will reclaim it. */
         DEAD,
         /** A tombstone, which hides older records of its key. */
         TOMBSTONE
     }
 
-    /** Is shown records in the order of the disk: {@link ReadOnlyStave#walk(Visitor)}. */
+    /** Receives records in disk order from {@link ReadOnlyStave#walk(Visitor)}. */
     @FunctionalInterface
     interface Visitor {
 
@@ -37,42 +37,42 @@ public interface StoredRecord {
         void record(StoredRecord record);
 
         /**
-         * Called where bytes do not verify; the walk goes on behind them. Throws {@code damage} unless overridden.
+         * Called for corrupt data, after which the walk continues. The default implementation throws {@code damage}.
          *
          * @param damage what was found, and where
-         * @param bytesLeftOut how many bytes of the segment are not shown: up to the next record that the hint knows
-         *     of, or to the end
+         * @param bytesLeftOut the number of segment bytes skipped: up to the next record listed in the hint, or to the
+         *     end of the segment
          */
         default void damaged(CorruptionException damage, long bytesLeftOut) {
             throw damage;
         }
     }
 
-    /** {@return the number of the segment it lies in: {@link SegmentStats#id()}} */
+    /** {@return the {@linkplain SegmentStats#id() id} of the segment that holds this record} */
     long segmentId();
 
-    /** {@return where in the segment it begins} */
+    /** {@return the byte offset of this record in its segment} */
     long offset();
 
-    /** {@return the bytes of the whole record} */
+    /** {@return the length of the whole record in bytes} */
     int length();
 
     /** {@return the version of the write} */
     long version();
 
-    /** {@return what has become of it, at the moment that is shown} */
+    /** {@return the status of this record in the state being read} */
     Fate fate();
 
     /** {@return the length of the key in bytes} */
     int keyLength();
 
-    /** {@return the length of the value in bytes, wherever it lies; 0 for a tombstone} */
+    /** {@return the length of the value in bytes, even if it is a blob; 0 for a tombstone} */
     long valueLength();
 
-    /** {@return whether the value lies in a blob, and the record only refers to it} */
+    /** {@return whether this record is a reference to a blob} */
     boolean inBlob();
 
-    /** {@return the name of the file that the value lies in, if it lies in a blob; else null} */
+    /** {@return the name of the blob's file, or null if the value is not a blob} */
     @Nullable
     String blobFile();
 
@@ -80,16 +80,16 @@ public interface StoredRecord {
     byte[] key();
 
     /**
-     * {@return a copy of the value; empty for a tombstone} That of a blob is read from its file, which is there as long
-     * as the record is live.
+     * {@return a copy of the value; empty for a tombstone} A blob is read from its file, which exists as long as the
+     * record is live.
      *
-     * @throws ValueTooLargeException if no array can hold it
-     * @throws CorruptionException if a blob does not verify
-     * @throws StoreIOException if a blob cannot be read, or the store has given it up since
+     * @throws ValueTooLargeException if the value is too long for an array
+     * @throws CorruptionException if a blob fails verification
+     * @throws StoreIOException if a blob cannot be read or has since been deleted
      */
     byte[] value();
 
-    /** {@return from when on the key is absent, or null if the value never expires} */
+    /** {@return the instant at which the value expires, or null if it never does} */
     @Nullable
     Instant expiry();
 }

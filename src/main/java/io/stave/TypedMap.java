@@ -17,11 +17,11 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** What {@link TypedStave#asMap()} returns. */
+/** The {@link ConcurrentMap} view returned by {@link TypedStave#asMap()}. */
 final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K, V> {
 
-    /** So many entries are shown as text: a debugger asks for it, and a store may be larger than memory. */
-    private static final int SHOWN = 1000;
+    /** Limits {@code toString}, because debuggers call it and a store may be larger than memory. */
+    private static final int MAX_ENTRIES_SHOWN = 1000;
 
     private final Stave store;
     private final KeySpace space;
@@ -35,7 +35,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         this.values = values;
     }
 
-    // ---- one key
+    // ---- single-key operations
 
     @Override
     public @Nullable V get(Object key) {
@@ -64,13 +64,13 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         return exchange(key, now -> now == null ? null : next);
     }
 
-    /** Updates a key; returns what was there before. */
+    /** Updates a key and returns its previous value. */
     private @Nullable V exchange(Object key, UnaryOperator<byte @Nullable []> update) {
         AtomicReference<V> before = new AtomicReference<>();
         byte[] unused = store.update(
                 stored(key),
                 now -> {
-                    before.set(decode(now)); // first of all: if it is no such value, nothing is written
+                    before.set(decode(now)); // first, so that nothing is written if decoding fails
                     return update.apply(now);
                 },
                 WriteOptions.defaults());
@@ -101,7 +101,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         return exchangeIf(key, oldValue, values.encode(newValue));
     }
 
-    /** Replaces a value, or removes it, if it is the expected one; returns whether it was. */
+    /** Replaces or removes a value if it equals the expected one, and returns whether it did. */
     private boolean exchangeIf(Object key, Object expected, byte @Nullable [] next) {
         byte[] stored = stored(key);
         for (io.stave.Entry now = store.getEntry(stored); now != null; now = store.getEntry(stored)) {
@@ -132,7 +132,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
     @Override
     public @Nullable V merge(K key, V value, BiFunction<? super V, ? super V, ? extends V> function) {
         Objects.requireNonNull(value);
-        Objects.requireNonNull(function); // also where the key is absent, and nobody calls it
+        Objects.requireNonNull(function); // even if the key is absent and the function is not called
         return update(key, now -> now == null ? value : function.apply(now, value));
     }
 
@@ -143,14 +143,15 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         }));
     }
 
-    /** A key of another type is refused by the codec, with a ClassCastException. */
+    /** The codec rejects a key of another type with a ClassCastException. */
     @SuppressWarnings("unchecked")
     private byte[] stored(Object key) {
         return space.key(keys.encode((K) key));
     }
 
     /**
-     * Like {@link #stored}, but returns null for what cannot be a key: the argument of a bulk method may hold anything.
+     * Like {@link #stored}, but returns null for an invalid key, since the argument of a bulk method may contain
+     * anything.
      */
     private byte @Nullable [] storedIfKey(@Nullable Object key) {
         try {
@@ -165,7 +166,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         return value == null ? null : values.decode(value);
     }
 
-    // ---- all of them
+    // ---- bulk operations
 
     @Override
     public int size() {
@@ -189,7 +190,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         }
     }
 
-    /** Compares versions: the default retries until values are equal, which without {@code equals} they never are. */
+    /** Compares versions. The default implementation compares values, and loops forever if they lack {@code equals}. */
     @Override
     public void replaceAll(BiFunction<? super K, ? super V, ? extends V> function) {
         Objects.requireNonNull(function);
@@ -260,7 +261,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
     @Override
     public String toString() {
         StringJoiner shown = new StringJoiner(", ", "{", "}");
-        int left = SHOWN;
+        int left = MAX_ENTRIES_SHOWN;
         for (Map.Entry<K, V> entry : entrySet()) {
             if (left-- == 0) {
                 shown.add("...");
@@ -278,7 +279,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
         @Override
         public Iterator<K> iterator() {
-            return new Walk<>(all().keys(), key -> key, keys::decode);
+            return new CursorIterator<>(all().keys(), key -> key, keys::decode);
         }
 
         @Override
@@ -332,7 +333,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
         @Override
         public Iterator<Map.Entry<K, V>> iterator() {
-            return new Walk<>(all().entries(), io.stave.Entry::key, this::show);
+            return new CursorIterator<>(all().entries(), io.stave.Entry::key, this::show);
         }
 
         private Map.Entry<K, V> show(io.stave.Entry entry) {
@@ -386,7 +387,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
 
         @Override
         public Iterator<V> iterator() {
-            return new Walk<>(all().entries(), io.stave.Entry::key, entry -> values.decode(entry.value()));
+            return new CursorIterator<>(all().entries(), io.stave.Entry::key, entry -> values.decode(entry.value()));
         }
 
         @Override
@@ -411,7 +412,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         }
     }
 
-    /** An entry as iterators show it: what is set there is put into the map. */
+    /** An entry whose {@code setValue} writes through to the map. */
     private final class WritableEntry extends SimpleEntry<K, V> {
         private static final long serialVersionUID = 1L;
 
@@ -427,16 +428,16 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
     }
 
     /**
-     * An iterator. Nobody closes its cursor, since loops may end early; over an open store a cursor holds nothing but
-     * memory.
+     * Adapts a cursor to an iterator. The cursor is never closed, since loops may end early; that is safe because a
+     * cursor over an open store holds only memory.
      */
-    private final class Walk<C, T> implements Iterator<T> {
+    private final class CursorIterator<C, T> implements Iterator<T> {
         private final Range.Cursor<C> cursor;
         private final Function<C, byte[]> keyOf;
         private final Function<C, T> shape;
         private byte @Nullable [] last;
 
-        Walk(Range.Cursor<C> cursor, Function<C, byte[]> keyOf, Function<C, T> shape) {
+        CursorIterator(Range.Cursor<C> cursor, Function<C, byte[]> keyOf, Function<C, T> shape) {
             this.cursor = cursor;
             this.keyOf = keyOf;
             this.shape = shape;
@@ -450,7 +451,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         @Override
         public T next() {
             C next = cursor.next();
-            last = space.key(keyOf.apply(next)); // a copy: the caller may get the same array as its key
+            last = space.key(keyOf.apply(next)); // a copy, because the caller may receive the same array as its key
             return shape.apply(next);
         }
 
@@ -458,7 +459,7 @@ final class TypedMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K,
         public void remove() {
             byte[] key = last;
             if (key == null) {
-                throw new IllegalStateException("there is nothing to remove: call next first");
+                throw new IllegalStateException("nothing to remove: call next first");
             }
             last = null;
             long unused = store.delete(key);

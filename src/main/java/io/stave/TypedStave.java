@@ -6,20 +6,19 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store, or a {@link KeySpace}, with keys and values of other types than bytes: {@link Stave#typed} and
- * {@link KeySpace#typed} give it.
+ * A typed view of a store or a {@link KeySpace}, obtained from {@link Stave#typed} or {@link KeySpace#typed}.
  *
  * <pre>{@code
  * ConcurrentMap<String, Long> stock = store.space("stock").typed(Codec.STRING, Codec.LONG).asMap();
  * stock.merge("apples", 5L, Long::sum);
  * }</pre>
  *
- * <p>Methods do what those of {@link Stave} do, and throw what those and the {@link Codec} throw. All keys and values
- * there must be of these types: for several types in one store, take a space for each. May be used by any number of
- * threads.
+ * <p>Methods behave and throw like their counterparts in {@link Stave}, and also propagate exceptions from the
+ * {@link Codec}s. All keys and values in the view must have the given types, so use one space per type to keep several
+ * types in a store. Thread-safe.
  *
- * @param <K> the type of the keys
- * @param <V> the type of the values
+ * @param <K> the key type
+ * @param <V> the value type
  * @since 0.2
  */
 public final class TypedStave<K, V> {
@@ -55,23 +54,28 @@ public final class TypedStave<K, V> {
     }
 
     /**
-     * Sets the value of a key. Unlike {@code put} of the map it does not read the value before.
+     * Sets the value of a key. Unlike the map's {@code put}, this does not read the previous value.
      *
      * @param key the key
      * @param value the value
-     * @param options what this write does differently: when the value expires, for instance
+     * @param options options for this write, such as its expiry
      * @return the version of this write
      */
     public long put(K key, V value, WriteOptions options) {
         return space.put(keys.encode(key), values.encode(value), options);
     }
 
-    /** Sets the value of a key: {@link #put(Object, Object, WriteOptions)} with the store's options. */
+    /** Calls {@link #put(Object, Object, WriteOptions)} with the default options. */
     public long put(K key, V value) {
         return put(key, value, WriteOptions.defaults());
     }
 
-    /** {@return the version of this write, which removes a key; {@link Stave#NO_VERSION} if the key was absent} */
+    /**
+     * Deletes a key.
+     *
+     * @param key the key
+     * @return the version of this write, or {@link Stave#NO_VERSION} if the key was absent
+     */
     public long delete(K key) {
         return space.delete(keys.encode(key));
     }
@@ -201,25 +205,23 @@ public final class TypedStave<K, V> {
     }
 
     /**
-     * Shows keys and values as a map, which writes through: all that is put into it is in the store when the call
-     * returns, as durable as {@link Options#durability()} says. Nothing is null.
+     * Returns a write-through map view. Every change is in the store when its call returns, with the store's
+     * {@linkplain Options#durability() default durability}. Null keys and values are not permitted.
      *
-     * <p>Each method of {@link ConcurrentMap} that concerns one key is atomic. {@code compute},
-     * {@code computeIfPresent} and {@code merge} keep the expiry of a value, as {@link Stave#update(byte[],
-     * java.util.function.UnaryOperator)} does; after the others the value never expires. Their functions may be called
-     * more than once.
+     * <p>All single-key methods of {@link ConcurrentMap} are atomic. {@code compute}, {@code computeIfPresent} and
+     * {@code merge} preserve a value's expiry, like {@link Stave#update(byte[], java.util.function.UnaryOperator)}; the
+     * other methods clear it. Remapping functions may be called more than once.
      *
-     * <p>Bulk methods are atomic for each key, not as a whole, and share one fsync when they end. {@code removeIf},
-     * {@code removeAll} and {@code retainAll} of the values and the entries never remove a value other than the one
-     * they tested. {@code putAll}, and {@code removeAll} of the keys and the entries, cost by the size of their
-     * argument; {@code removeAll} ignores elements that cannot be in the map.
+     * <p>Bulk methods are atomic per key, not as a whole, and share one fsync at the end. On the value and entry views,
+     * {@code removeIf}, {@code removeAll} and {@code retainAll} never remove a value other than the one they tested.
+     * The cost of {@code putAll}, and of {@code removeAll} on the key and entry views, is proportional to the size of
+     * the argument; {@code removeAll} ignores elements that cannot be in the map.
      *
-     * <p>Iterators and streams go in the order of the keys' bytes, never throw
-     * {@link java.util.ConcurrentModificationException}, and show each key as it is when they come to it.
-     * {@code size()}, {@code equals} and {@code hashCode} read the whole map; {@code toString} shows the first 1,000
-     * entries.
+     * <p>Iterators and streams follow the order of the encoded keys and are weakly consistent: they read each key when
+     * they reach it and never throw {@link java.util.ConcurrentModificationException}. {@code size()}, {@code equals}
+     * and {@code hashCode} scan the whole map; {@code toString} shows the first 1,000 entries.
      *
-     * @return the map; the same one on each call
+     * @return the map; the same instance on each call
      */
     public ConcurrentMap<K, V> asMap() {
         return map;

@@ -4,21 +4,21 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at a value where it lies, in the mapped file: {@link Stave#read(byte[], ValueReader)} lends it for the length
- * of one call.
+ * A callback that {@link Stave#read(byte[], ValueReader)} invokes with a zero-copy view of a value in the mapped file.
  *
- * @param <R> what the reader makes of the value
+ * @param <R> the result type
  * @since 0.1
  */
 @FunctionalInterface
 public interface ValueReader<R extends @Nullable Object> {
     /**
-     * Reads the value. Called on the thread that called {@code read}, at most once. Its checksum was verified before.
+     * Reads a value whose checksum has been verified. Called at most once, on the thread that called {@code read}.
      *
-     * @param value the value, from position 0 to its limit: read-only, big-endian, lent until this method returns. Do
-     *     not keep it, nor a slice or duplicate of it: later use throws or shows other bytes. Copy what must last
-     * @param version version of the write that put the value
-     * @return what {@code read} returns to its caller
+     * @param value a read-only, big-endian view of the value from position 0 to its limit, valid only until this method
+     *     returns. Do not retain it or any slice or duplicate: later access throws or returns unrelated bytes. Copy
+     *     anything that is needed later
+     * @param version the version of the write that stored the value
+     * @return the result that {@code read} returns to its caller
      */
     R read(ByteBuffer value, long version);
 }

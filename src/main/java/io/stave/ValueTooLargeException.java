@@ -3,7 +3,7 @@ package io.stave;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value was asked for as an array or a buffer, and has more bytes than one can hold.
+ * Thrown when a value is too large to be returned as an array or a buffer.
  *
  * @since 0.1
  */
@@ -14,9 +14,9 @@ public final class ValueTooLargeException extends StaveException {
     private final transient @Nullable Change change;
 
     /**
-     * Says how long the value is.
+     * Creates the exception.
      *
-     * @param length in bytes
+     * @param length the length of the value, in bytes
      */
     public ValueTooLargeException(long length) {
         super("the value has " + length + " bytes, more than an array can hold. Read it with openReader(key).", null);
@@ -42,8 +42,7 @@ public final class ValueTooLargeException extends StaveException {
     }
 
     /**
-     * {@return the change that a {@link Changes.Cursor} could not return, without its value; null if another call
-     * failed}
+     * {@return the change that a {@link Changes.Cursor} could not return, without its value, or null for other calls}
      *
      * @since 0.4
      */

@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one write does differently from the store's {@link Options}. Immutable: each setter returns a changed copy, and
- * one instance can serve any number of writes from any thread.
+ * Per-write settings that override the store's {@link Options}. Immutable and thread-safe: each setter returns a
+ * modified copy, and one instance can be used for any number of writes.
  *
  * <pre>{@code
  * static final WriteOptions CACHED = WriteOptions.defaults().durability(Durability.OS).timeToLive(Duration.ofHours(1));
@@ -37,21 +37,21 @@ public final class WriteOptions {
         this.keepExpiry = keepExpiry;
     }
 
-    /** {@return the options of a write that names none: the store's durability, {@link Overflow#BLOCK}, no expiry} */
+    /** {@return the default options: the store's durability, {@link Overflow#BLOCK} and no expiry} */
     public static WriteOptions defaults() {
         return DEFAULTS;
     }
 
-    /** {@return the promise asked for, or null for the store's {@link Options#durability()}, the default} */
+    /** {@return the requested durability, or null, the default, to use the store's {@link Options#durability()}} */
     public @Nullable Durability durability() {
         return durability;
     }
 
     /**
-     * Asks for a promise other than the store's. A weaker one does not delay stronger writes, and a stronger one makes
-     * the weaker ones before it durable too.
+     * Overrides the store's durability. A weaker write does not delay stronger ones, and a stronger write also makes
+     * all earlier writes durable.
      *
-     * @param durability the promise this write keeps
+     * @param durability the durability of this write
      * @return a copy with this setting
      */
     public WriteOptions durability(Durability durability) {
@@ -59,16 +59,16 @@ public final class WriteOptions {
                 Objects.requireNonNull(durability, "durability"), overflow, timeToLive, expiry, keepExpiry);
     }
 
-    /** {@return what an asynchronous write does when too much waits already; default {@link Overflow#BLOCK}} */
+    /** {@return what an asynchronous write does when too many bytes are in flight; default {@link Overflow#BLOCK}} */
     public Overflow overflow() {
         return overflow;
     }
 
     /**
-     * Chooses what an asynchronous write does when {@link Options#asyncBytes()} bytes wait already. Writes that are not
-     * asynchronous ignore it: they bring their own thread to wait with.
+     * Sets what an asynchronous write does when {@link Options#asyncBytes()} bytes are already in flight. Synchronous
+     * writes ignore this setting, since they block their own thread.
      *
-     * @param overflow to wait or to refuse
+     * @param overflow whether to block or to fail
      * @return a copy with this setting
      */
     public WriteOptions overflow(Overflow overflow) {
@@ -76,58 +76,59 @@ public final class WriteOptions {
                 durability, Objects.requireNonNull(overflow, "overflow"), timeToLive, expiry, keepExpiry);
     }
 
-    /** {@return for how long a put is visible, or null if that was not set; default null} */
+    /** {@return the time to live of a put, or null, the default, if none is set} */
     public @Nullable Duration timeToLive() {
         return timeToLive;
     }
 
     /**
-     * Has a put expire so long after its call, by {@link Options#clock()}: from then on the key is absent, as after a
-     * delete. Takes the place of an {@link #expiry(Instant)} set before. Deletes ignore it.
+     * Makes a put expire the given time after the call, by {@link Options#clock()}. An expired key behaves as if it had
+     * been deleted. Replaces any {@link #expiry(Instant)} set earlier. Deletes ignore this setting.
      *
-     * @param timeToLive more than zero, rounded up to milliseconds; so long that the calendar ends means for ever
+     * @param timeToLive a positive duration, rounded up to milliseconds. If the expiry would overflow, the value never
+     *     expires
      * @return a copy with this setting
-     * @throws IllegalArgumentException if it is zero or negative
+     * @throws IllegalArgumentException if the duration is zero or negative
      */
     public WriteOptions timeToLive(Duration timeToLive) {
         if (timeToLive.isZero() || timeToLive.isNegative()) {
-            throw new IllegalArgumentException("a time to live must be more than zero: " + timeToLive);
+            throw new IllegalArgumentException("time to live must be positive: " + timeToLive);
         }
         return new WriteOptions(durability, overflow, timeToLive, null, keepExpiry);
     }
 
-    /** {@return from when on the key is absent, or null if that was not set; default null} */
+    /** {@return the instant at which a put expires, or null, the default, if none is set} */
     public @Nullable Instant expiry() {
         return expiry;
     }
 
     /**
-     * Has a put expire at an instant: from then on, by {@link Options#clock()}, the key is absent, as after a delete.
-     * Takes the place of a {@link #timeToLive(Duration)} set before. Deletes ignore it.
+     * Makes a put expire at the given instant, by {@link Options#clock()}. An expired key behaves as if it had been
+     * deleted. Replaces any {@link #timeToLive(Duration)} set earlier. Deletes ignore this setting.
      *
-     * @param expiry rounded down to milliseconds. One that is past makes a put that nobody will see, which still
-     *     overwrites what was there. Null, as {@link Entry#expiry()} has it of a value that never expires, means never
+     * @param expiry the instant, rounded down to milliseconds, or null to never expire, as in {@link Entry#expiry()}.
+     *     With an instant in the past, the put is never visible but still overwrites the previous value
      * @return a copy with this setting
      */
     public WriteOptions expiry(@Nullable Instant expiry) {
         return new WriteOptions(durability, overflow, null, expiry, keepExpiry);
     }
 
-    /** {@return whether a put leaves the expiry of its key as it is; default false} */
+    /** {@return whether a put preserves the key's current expiry; default false} */
     public boolean keepExpiry() {
         return keepExpiry;
     }
 
     /**
-     * Has a put leave the expiry of its key as it is: the new value expires when the one before it would have, or never
-     * if that did not. Only where the key is absent does the put use the {@link #timeToLive(Duration)} or
-     * {@link #expiry(Instant)} of these options. So a counter that expires an hour after its first increment is
-     * {@code timeToLive(Duration.ofHours(1)).keepExpiry(true)}.
+     * Makes a put preserve the key's current expiry, or its lack of one. The {@link #timeToLive(Duration)} or
+     * {@link #expiry(Instant)} of these options then applies only if the key is absent. For example,
+     * {@code timeToLive(Duration.ofHours(1)).keepExpiry(true)} gives a counter that expires one hour after its first
+     * increment.
      *
-     * <p>The record of the key is read for it. Batches, and {@code putAsync}, read nothing and refuse this option;
-     * there {@link Entry#expiry()} can be named, on condition of {@link Entry#version()}.
+     * <p>This requires reading the key's record. Batches and {@code putAsync} do not read, so they reject this option;
+     * instead, pass {@link Entry#expiry()} and make the write conditional on {@link Entry#version()}.
      *
-     * @param keepExpiry whether to leave it
+     * @param keepExpiry whether to preserve the expiry
      * @return a copy with this setting
      * @since 0.2
      */

@@ -1,10 +1,12 @@
 /**
- * Stave: an embeddable, durable key-value store. {@link io.stave.Stave} is the contract and the way in.
+ * The API of Stave, an embeddable, durable key-value store. Start with {@link io.stave.Stave}.
  *
- * <p>Types here are immutable unless they say otherwise. References are never null unless marked {@code @Nullable};
- * passing null elsewhere throws {@link NullPointerException}. Records of figures ({@link io.stave.Stats},
- * {@link io.stave.RecoveryReport}, {@link io.stave.MergePlan}, {@link io.stave.MergeReport}) gain components from
- * release to release: read them by accessor, and do not rely on their constructors.
+ * <p>Types are immutable unless documented otherwise. References are non-null unless annotated {@code @Nullable}, and
+ * passing null elsewhere throws {@link NullPointerException}. Report and statistics records ({@link io.stave.Stats},
+ * {@link io.stave.RecoveryReport}, {@link io.stave.MergePlan}, {@link io.stave.MergeReport}) gain components between
+ * releases, so use their accessors and do not depend on their constructors.
+ *
+ * <p>References such as (I1) cite the numbered invariants in {@code docs/DURABILITY.md}.
  *
  * @since 0.1
  */

@@ -53,7 +53,7 @@ class BatchTest {
     }
 
     @Test
-    void showsWhatWasAddedInItsOrder() {
+    void forEachVisitsOperationsInOrder() {
         WriteOptions refuse = WriteOptions.defaults().overflow(Overflow.REFUSE);
         assertSame(batch, batch.put(KEY, VALUE).delete("gone".getBytes(UTF_8)));
         batch.require(KEY, 7).put("a".getBytes(UTF_8), new byte[0], refuse).require(VALUE, Stave.NO_VERSION);
@@ -75,7 +75,7 @@ class BatchTest {
     }
 
     @Test
-    void countsTheBytesOfItsRecords() {
+    void bytesIsTheTotalRecordLength() {
         assertEquals(0, batch.bytes());
         batch.put(KEY, VALUE);
         assertEquals(RecordFormat.length(3, 5, false), batch.bytes());
@@ -87,14 +87,14 @@ class BatchTest {
     }
 
     @Test
-    void countsTheBytesOfAnExpiry() {
+    void bytesIncludesTheExpiryField() {
         WriteOptions hour = WriteOptions.defaults().timeToLive(Duration.ofHours(1));
         batch.put(KEY, VALUE, hour).put(KEY, VALUE, WriteOptions.defaults().expiry(Instant.EPOCH));
         assertEquals(2L * RecordFormat.length(3, 5, true), batch.bytes());
     }
 
     @Test
-    void copiesWhatItIsGiven() {
+    void keysAndValuesAreCopied() {
         byte[] key = KEY.clone();
         byte[] value = VALUE.clone();
         batch.put(key, value).delete(key).require(key, 1);
@@ -104,7 +104,7 @@ class BatchTest {
     }
 
     @Test
-    void readsBuffersFromPositionToLimitAndLeavesThemAsTheyAre() {
+    void buffersAreReadWithoutChangingPositionOrLimit() {
         ByteBuffer key = ByteBuffer.wrap("..key..".getBytes(UTF_8)).position(2).limit(5);
         ByteBuffer value =
                 ByteBuffer.allocateDirect(9).put(2, VALUE).position(2).limit(7);
@@ -118,7 +118,7 @@ class BatchTest {
     }
 
     @Test
-    void whatItShowsCannotBeChanged() {
+    void visitorReceivesReadOnlyBuffers() {
         batch.put(KEY, VALUE);
         batch.forEach(new Batch.Visitor() {
             @Override
@@ -174,7 +174,7 @@ class BatchTest {
     }
 
     @Test
-    void canBeFilledAgainAfterItWasCleared() {
+    void canBeReusedAfterClear() {
         for (int i = 0; i < 3; i++) {
             batch.put(KEY, new byte[100 + i * 2_000_000])
                     .delete(KEY)
@@ -193,7 +193,7 @@ class BatchTest {
 
     /** What is kept of one filling has other sizes than the next one needs. */
     @Test
-    void canBeFilledAgainWithMoreOrLessOfLongerOrShorterValues() {
+    void canBeReusedWithVaryingCountsAndSizes() {
         Random random = new Random(3);
         for (int round = 0; round < 60; round++) {
             int most = 1 << 4 + random.nextInt(17);
@@ -211,7 +211,7 @@ class BatchTest {
 
     /** Refuses by the length of a key and of a value as a store does, and stays as it was. */
     @Test
-    void refusesWhatAStoreRefuses() {
+    void invalidKeysAndValuesAreRejected() {
         batch.put(KEY, VALUE);
         byte[] longest = new byte[Stave.MAX_KEY_LENGTH + 1];
         byte[] largest = new byte[Stave.MAX_VALUE_LENGTH + 1];
@@ -233,7 +233,7 @@ class BatchTest {
     }
 
     @Test
-    void refusesWhatWouldMakeItTooLongWithTheNumbers() {
+    void oversizedBatchIsRejectedWithSizesInMessage() {
         byte[] value = new byte[Stave.MAX_VALUE_LENGTH];
         batch.put(KEY, value).put(KEY, value).put(KEY, value);
         long left = Stave.MAX_BATCH_BYTES - batch.bytes();
@@ -253,7 +253,7 @@ class BatchTest {
     }
 
     @Test
-    void aResultKnowsTheVersionOfEachWrite() {
+    void resultHasTheVersionOfEachWrite() {
         BatchResult result = new BatchResult(true, BatchResult.NONE, 17, 3);
         assertEquals(17, result.version(0));
         assertEquals(19, result.version(2));

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Class paths of other Java processes. */
+/** Builds class paths for child JVMs. */
 public final class ClassPaths {
 
     private ClassPaths() {}

@@ -14,22 +14,23 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.UniqueElements;
 
-/** What goes into a codec comes out, and the bytes are in the order of the values. */
+/** Property tests of the built-in codecs: values round-trip, and the encoding preserves their order. */
 class CodecProperties {
 
     @Property(tries = 300)
-    void numbersKeepTheirOrder(@ForAll int oneInt, @ForAll int otherInt, @ForAll long oneLong, @ForAll long otherLong) {
+    void integerEncodingPreservesOrder(
+            @ForAll int oneInt, @ForAll int otherInt, @ForAll long oneLong, @ForAll long otherLong) {
         check(Codec.INTEGER, Integer::compare, oneInt, otherInt);
         check(Codec.LONG, Long::compare, oneLong, otherLong);
     }
 
     @Property(tries = 300)
-    void doublesKeepTheirOrder(@ForAll long one, @ForAll long other) {
+    void doubleEncodingPreservesOrder(@ForAll long one, @ForAll long other) {
         check(Codec.DOUBLE, Double::compare, Double.longBitsToDouble(one), Double.longBitsToDouble(other));
     }
 
     @Example
-    void specialNumbersKeepTheirOrder() {
+    void specialDoublesPreserveOrder() {
         double[] ordered = {
             Double.NEGATIVE_INFINITY,
             -Double.MAX_VALUE,
@@ -50,13 +51,13 @@ class CodecProperties {
     }
 
     @Property(tries = 300)
-    void identifiersAreInTheOrderOfTheirText(@ForAll long high, @ForAll long low, @ForAll long other) {
+    void uuidsSortLikeTheirStringForm(@ForAll long high, @ForAll long low, @ForAll long other) {
         check(Codec.UUID, Comparator.comparing(UUID::toString), new UUID(high, low), new UUID(other, low));
         check(Codec.UUID, Comparator.comparing(UUID::toString), new UUID(high, low), new UUID(high, other));
     }
 
     @Property(tries = 300)
-    void textIsInTheOrderOfItsCodePoints(@ForAll @UniqueElements int[] points) {
+    void stringsSortByCodePoint(@ForAll @UniqueElements int[] points) {
         String[] texts = Arrays.stream(points)
                 .map(point -> Math.floorMod(point, Character.MAX_CODE_POINT + 1))
                 .filter(point -> point < Character.MIN_SURROGATE || point > Character.MAX_SURROGATE)
@@ -80,7 +81,7 @@ class CodecProperties {
 
     /** Two texts with the same bytes would be one key. */
     @Example
-    void whatHasNoFormIsRefused() {
+    void malformedInputIsRejected() {
         assertThrows(IllegalArgumentException.class, () -> Codec.STRING.encode("\ud800"));
         assertThrows(IllegalArgumentException.class, () -> Codec.STRING.decode(new byte[] {(byte) 0xff}));
         assertThrows(IllegalArgumentException.class, () -> Codec.LONG.decode(new byte[7]));
@@ -88,7 +89,7 @@ class CodecProperties {
     }
 
     @Example
-    void twoFunctionsMakeACodec() {
+    void codecCanBeBuiltFromTwoFunctions() {
         Codec<String> reversed = Codec.of(
                 text -> new StringBuilder(text).reverse().toString().getBytes(),
                 bytes -> new StringBuilder(new String(bytes)).reverse().toString());

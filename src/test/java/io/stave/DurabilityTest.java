@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class DurabilityTest {
     @Test
-    void eachModeIsItselfAndNoOther() {
+    void modePredicatesAreMutuallyExclusive() {
         Durability interval = Durability.interval(Duration.ofMillis(50));
 
         assertTrue(Durability.SYNC.isSync() && !Durability.SYNC.isInterval() && !Durability.SYNC.isOs());
@@ -23,7 +23,7 @@ class DurabilityTest {
     }
 
     @Test
-    void intervalsAreEqualIfTheirWindowsAre() {
+    void intervalModesAreEqualByDuration() {
         Durability half = Durability.interval(Duration.ofMillis(500));
 
         assertEquals(half, Durability.interval(Duration.ofNanos(500_000_000)));
@@ -36,7 +36,7 @@ class DurabilityTest {
     }
 
     @Test
-    void windowsFromOneMillisecondToOneHourAreAccepted() {
+    void intervalMustBeBetweenOneMillisecondAndOneHour() {
         for (Duration window : List.of(Duration.ofMillis(1), Duration.ofHours(1))) {
             assertEquals(window, Durability.interval(window).interval());
         }
@@ -53,7 +53,7 @@ class DurabilityTest {
     }
 
     @Test
-    void namesThePromise() {
+    void toStringNamesTheMode() {
         assertEquals("SYNC", Durability.SYNC.toString());
         assertEquals("OS", Durability.OS.toString());
         assertEquals(

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class EntryTest {
     @Test
-    void entriesAreEqualIfTheirContentsAre() {
+    void equalityComparesContents() {
         Entry entry = entry("key", "value", 7);
 
         assertEquals(entry, entry("key", "value", 7));
@@ -41,7 +41,7 @@ class EntryTest {
     }
 
     @Test
-    void contentsDoNotAppearInLogs() {
+    void toStringOmitsKeyAndValue() {
         String text = entry("user", "secret", 3).toString();
 
         assertFalse(text.contains("secret") || text.contains("user"), text);
@@ -52,14 +52,14 @@ class EntryTest {
     }
 
     @Test
-    void anEntryHasAVersion() {
+    void entryWithoutVersionIsRejected() {
         String message = assertThrows(IllegalArgumentException.class, () -> entry("k", "v", Stave.NO_VERSION))
                 .getMessage();
         assertTrue(message.endsWith(": 0"), message);
     }
 
     @Test
-    void anEntryExpiresIfItWasToldTo() {
+    void expiryIsNullUnlessSet() {
         assertNull(entry("key", "value", 7).expiry());
         assertEquals(Instant.ofEpochMilli(9), expiring(9).expiry());
     }

@@ -23,7 +23,7 @@ class ExceptionsTest {
     private static final IOException CAUSE = new IOException("7.seg: No space left on device");
 
     @Test
-    void corruptionNamesFileOffsetExpectedActualAndWhatToDo() {
+    void corruptionMessageHasLocationValuesAndAdvice() {
         CorruptionException e = new CorruptionException("7.seg", 4096, "checksum 1", "checksum 2", "Restore it.");
 
         assertEquals(
@@ -36,7 +36,7 @@ class ExceptionsTest {
     }
 
     @Test
-    void anUnknownVersionIsNamedAsTheUnsignedNumberItIs() {
+    void unknownFormatVersionIsPrintedUnsigned() {
         FormatVersionException e = new FormatVersionException("MANIFEST", -1, 1);
 
         assertTrue(e.getMessage().startsWith("MANIFEST has format version 4294967295, "), e.getMessage());
@@ -46,7 +46,7 @@ class ExceptionsTest {
     }
 
     @Test
-    void aLockedStoreNamesItsHolder() {
+    void lockedMessageNamesTheHolder() {
         StoreLockedException e = new StoreLockedException(Path.of("data"), Long.MAX_VALUE, "alpha", SINCE);
 
         assertTrue(
@@ -61,7 +61,7 @@ class ExceptionsTest {
     }
 
     @Test
-    void aLockedStoreMayHaveAnUnknownHolder() {
+    void lockHolderMayBeUnknown() {
         StoreLockedException e = new StoreLockedException(Path.of("data"), null, null, null);
 
         assertEquals(OptionalLong.empty(), e.pid());
@@ -71,7 +71,7 @@ class ExceptionsTest {
     }
 
     @Test
-    void aStoreHeldByThisProcessIsToldToBeShared() {
+    void lockHeldByThisProcessSuggestsSharingTheStore() {
         long own = ProcessHandle.current().pid();
 
         String message = new StoreLockedException(Path.of("data"), own, "alpha", SINCE).getMessage();
@@ -80,7 +80,7 @@ class ExceptionsTest {
     }
 
     @Test
-    void aFullStoreSaysHowMuchIsMissingWhereItKnows() {
+    void storeFullMessageGivesSizesIfKnown() {
         StoreFullException early = new StoreFullException("data", 100, 64);
         StoreFullException late = new StoreFullException("appending to 7.seg", CAUSE);
 
@@ -94,7 +94,7 @@ class ExceptionsTest {
     }
 
     @Test
-    void aFailedStoreGivesItsFirstFailureAlsoWithoutAMessage() {
+    void storeFailedReportsCauseEvenWithoutMessage() {
         assertSame(CAUSE, new StoreFailedException(CAUSE).getCause());
         assertTrue(new StoreFailedException(CAUSE)
                 .getMessage()
@@ -105,7 +105,7 @@ class ExceptionsTest {
     }
 
     @Test
-    void aSnapshotThatOutgrewItsMemorySaysByWhatAndWhatToDo() {
+    void snapshotOverflowMessageHasCauseAndAdvice() {
         SnapshotOverflowException e = new SnapshotOverflowException(7, 100, 4096);
 
         assertTrue(e.getMessage().startsWith("The snapshot of version 7 has ended: 100 keys were overwritten"));
@@ -117,7 +117,7 @@ class ExceptionsTest {
     }
 
     @Test
-    void everyExceptionSurvivesSerialisation() throws Exception {
+    void everyExceptionIsSerializable() throws Exception {
         List<StaveException> all = List.of(
                 new CorruptionException("7.seg", 1, "a", "b"),
                 new FormatVersionException("MANIFEST", 2, 1),

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Spaces of one store have keys of their own. */
+/** Tests that the key spaces of a store are isolated from each other. */
 class KeySpaceTest {
 
     private static final WriteOptions FAST = WriteOptions.defaults().durability(Durability.OS);
@@ -51,7 +51,7 @@ class KeySpaceTest {
 
     /** One name is the beginning of another, and keys look like the rest of a name. */
     @Test
-    void noSpaceSeesTheKeysOfAnother() {
+    void spacesAreIsolated() {
         List<KeySpace> spaces = List.of(store.space("a"), store.space("ab"), store.space("b"), store.space("a\u0001"));
         for (KeySpace space : spaces) {
             for (String key : List.of("", "b", "b\0c", "\0", "\u00ff")) {
@@ -74,7 +74,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void rangesShowKeysAsTheyAreInTheSpace() {
+    void rangesReturnKeysWithoutTheSpacePrefix() {
         KeySpace space = store.space("space");
         for (String key : List.of("a", "b1", "b2", "c")) {
             space.put(bytes(key), bytes("value"), FAST);
@@ -91,7 +91,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void batchesGoOverSeveralSpaces() {
+    void batchMaySpanSpaces() {
         KeySpace orders = store.space("orders");
         KeySpace carts = store.space("carts");
         carts.put(bytes("1"), bytes("cart"));
@@ -121,13 +121,13 @@ class KeySpaceTest {
     }
 
     @Test
-    void namesThatWouldMixSpacesAreRefused() {
+    void emptyNameAndNameWithNulAreRejected() {
         assertThrows(IllegalArgumentException.class, () -> store.space(""));
         assertThrows(IllegalArgumentException.class, () -> store.space("a\0b"));
     }
 
     @Test
-    void typedSpacesOfOneStoreHaveTypesOfTheirOwn() {
+    void typedSpacesHaveIndependentCodecs() {
         ConcurrentMap<String, Long> stock =
                 store.space("stock").typed(Codec.STRING, Codec.LONG).asMap();
         TypedStave<Integer, String> names = store.space("names").typed(Codec.INTEGER, Codec.STRING);
@@ -149,7 +149,7 @@ class KeySpaceTest {
 
     /** Arrays are equal if their contents are, where the map compares values. */
     @Test
-    void arraysAsValuesAreCompared() {
+    void arrayValuesAreComparedByContent() {
         ConcurrentMap<String, byte[]> map =
                 store.typed(Codec.STRING, Codec.BYTES).asMap();
         map.put("key", bytes("value"));
@@ -159,7 +159,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void streamsGoOnWhileKeysAreRemoved() {
+    void streamsTolerateConcurrentRemoval() {
         ConcurrentMap<String, String> map =
                 store.typed(Codec.STRING, Codec.STRING).asMap();
         for (Function<ConcurrentMap<String, String>, Collection<?>> view :
@@ -190,7 +190,7 @@ class KeySpaceTest {
 
     /** To a codec for JSON null is a value like others. */
     @Test
-    void codecThatKnowsNullNeitherRemovesNorHidesAKey() {
+    void codecThatHandlesNullDoesNotRemoveOrHideKeys() {
         Codec<String> json = Codec.of(
                 value -> value == null ? bytes("null") : value.isEmpty() ? null : bytes(value),
                 stored -> Arrays.equals(stored, bytes("null")) ? null : new String(stored, UTF_8));

@@ -24,8 +24,8 @@ import org.objectweb.asm.ClassWriter;
 import org.objectweb.asm.Opcodes;
 
 /**
- * What {@link Keydir#CHRONICLE} needs is said exactly; and where it has all of it, it reports to nobody. Child JVMs,
- * each with flags of its own.
+ * Tests that each missing requirement of {@link Keydir#CHRONICLE} is reported precisely, and that Chronicle sends no
+ * analytics when all are met. Runs child JVMs with different flags.
  */
 @Tag("long")
 class KeydirRequirementsTest {
@@ -51,7 +51,7 @@ class KeydirRequirementsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {JAVAC, LANG, REFLECT})
-    void flagThatIsMissingIsNamedAndNoOther(String missing) throws Exception {
+    void onlyTheMissingFlagIsReported(String missing) throws Exception {
         List<String> others =
                 FLAGS.stream().filter(flag -> !flag.equals(missing)).toList();
         List<String> said = run(others, WHOLE_CLASS_PATH);
@@ -79,7 +79,7 @@ class KeydirRequirementsTest {
     }
 
     @Test
-    void runtimeWithoutACompilerIsNamed() throws Exception {
+    void missingCompilerModuleIsReported() throws Exception {
         List<String> flags = new ArrayList<>(FLAGS);
         flags.remove(JAVAC); // Java warns about a flag for a module that is not there
         flags.add("--limit-modules=java.base,java.logging,jdk.unsupported,java.management,java.naming");
@@ -92,7 +92,7 @@ class KeydirRequirementsTest {
     }
 
     @Test
-    void libraryThatIsNotThereIsNamed() throws Exception {
+    void missingLibraryIsReported() throws Exception {
         List<String> said = run(FLAGS, ownClassPath());
         assertEquals(
                 "- Chronicle Map is not on the class path: add net.openhft:chronicle-map:2026.1, without its dependency"
@@ -103,7 +103,7 @@ class KeydirRequirementsTest {
 
     /** The reporter comes with the library unless somebody leaves it out. */
     @Test
-    void libraryThatWouldReportIsRefused() throws Exception {
+    void analyticsLibraryOnClassPathIsRejected() throws Exception {
         Path reporter = directory.resolve("reporter/net/openhft/chronicle/analytics/Analytics.class");
         Files.createDirectories(reporter.getParent());
         Files.write(reporter, emptyClass("net/openhft/chronicle/analytics/Analytics"));
@@ -127,7 +127,7 @@ class KeydirRequirementsTest {
      * not there.
      */
     @Test
-    void nothingIsReportedAndNothingLeftBehind() throws Exception {
+    void noAnalyticsAreSentAndNoFilesLeftBehind() throws Exception {
         assertThrows(
                 ClassNotFoundException.class,
                 () -> Class.forName(
@@ -179,7 +179,7 @@ class KeydirRequirementsTest {
     }
 
     private static String ownClassPath() {
-        return ClassPaths.of(Stave.class, KeydirLife.class, CloseHelper.class);
+        return ClassPaths.of(Stave.class, ChronicleKeydirProgram.class, CloseHelper.class);
     }
 
     private List<String> run(List<String> flags, String classPath) throws Exception {
@@ -194,7 +194,7 @@ class KeydirRequirementsTest {
         command.addAll(List.of(
                 "-cp",
                 classPath,
-                KeydirLife.class.getName(),
+                ChronicleKeydirProgram.class.getName(),
                 directory.resolve("store").toString()));
         ProcessBuilder builder =
                 new ProcessBuilder(command).directory(work.toFile()).redirectOutput(out.toFile());

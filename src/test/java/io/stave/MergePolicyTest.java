@@ -31,7 +31,7 @@ class MergePolicyTest {
             policy -> policy.within(ONE, FIVE));
 
     @Test
-    void defaultsAreWhatTheJavadocSays() {
+    void defaultsMatchJavadoc() {
         MergePolicy policy = MergePolicy.automatic();
         assertTrue(policy.isAutomatic());
         assertEquals(0.23, policy.deadRatio());
@@ -47,14 +47,14 @@ class MergePolicyTest {
     }
 
     @Test
-    void manualIsNotAutomaticAndStaysSo() {
+    void manualPolicyStaysManualAfterSetters() {
         assertFalse(MergePolicy.manual().isAutomatic());
         assertFalse(MergePolicy.manual().deadRatio(0.3).isAutomatic());
         assertEquals("MergePolicy[manual]", MergePolicy.manual().toString());
     }
 
     @Test
-    void eachSetterChangesItsOwnSettingAndNoOther() {
+    void eachSetterChangesOnlyItsOwnSetting() {
         MergePolicy forwards = apply(SETTERS);
         assertEquals(0.3, forwards.deadRatio());
         assertEquals(1, forwards.deadBytes());
@@ -89,7 +89,7 @@ class MergePolicyTest {
     }
 
     @Test
-    void whatMakesNoSenseIsRefused() {
+    void invalidSettingsAreRejected() {
         MergePolicy policy = MergePolicy.automatic();
         for (double share : new double[] {0, -0.1, 1.01, Double.NaN}) {
             assertThrows(IllegalArgumentException.class, () -> policy.deadRatio(share));
@@ -110,7 +110,7 @@ class MergePolicyTest {
     }
 
     @Test
-    void toStringTellsTheSettings() {
+    void toStringListsTheSettings() {
         String text = MergePolicy.automatic().deadBytes(77).within(ONE, FIVE).toString();
         assertTrue(text.contains("deadRatio=0.23") && text.contains("deadBytes=77"), text);
         assertTrue(text.contains("bytesPerSecond=none") && text.contains("within 01:00 to 05:00"), text);

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Some maps take null for a removal. Here a literal null does not compile, and a variable that is null is refused by
- * name.
+ * Tests that a null value is an error, although some maps treat it as a removal. A null literal does not compile, and a
+ * null variable is rejected with the parameter's name.
  */
 class NullValueTest {
 
@@ -23,7 +23,7 @@ class NullValueTest {
     Path directory;
 
     @Test
-    void whoPutsNullIsToldOfDelete() {
+    void nullValueIsRejectedWithHintToUseDelete() {
         byte @Nullable [] none = null;
         try (Stave store = Stave.open(directory)) {
             for (Executable put : List.<Executable>of(

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class OptionsTest {
     @Test
-    void defaultsAreWhatTheJavadocSays() {
+    void defaultsMatchJavadoc() {
         Options options = Options.defaults();
 
         assertEquals(Durability.SYNC, options.durability());
@@ -29,7 +29,7 @@ class OptionsTest {
     }
 
     @Test
-    void eachSetterChangesItsOwnSettingAndNoOther() {
+    void eachSetterChangesOnlyItsOwnSetting() {
         RecoveryProgress listener = (phase, done, total) -> {};
         StoreListener heard = new StoreListener() {};
         InstantSource clock = InstantSource.fixed(Instant.EPOCH);
@@ -66,7 +66,7 @@ class OptionsTest {
     }
 
     @Test
-    void settersLeaveTheOriginalAlone() {
+    void settersDoNotModifyTheOriginal() {
         Options.defaults().segmentLength(4096).createIfMissing(false);
 
         assertEquals(256L << 20, Options.defaults().segmentLength());
@@ -94,7 +94,7 @@ class OptionsTest {
     }
 
     @Test
-    void lengthsOutOfRangeAreRefusedWithTheNumbers() {
+    void outOfRangeLengthsAreRejectedWithLimitsInMessage() {
         Options options = Options.defaults();
 
         for (long length : new long[] {Long.MIN_VALUE, 0, 4095, (1L << 30) + 1, Long.MAX_VALUE}) {
@@ -117,7 +117,7 @@ class OptionsTest {
     }
 
     @Test
-    void writeOptionsAskForNothingUnlessTold() {
+    void defaultWriteOptionsOverrideNothing() {
         assertNull(WriteOptions.defaults().durability());
         assertEquals(Overflow.BLOCK, WriteOptions.defaults().overflow());
         assertNull(WriteOptions.defaults().timeToLive());
@@ -125,7 +125,7 @@ class OptionsTest {
     }
 
     @Test
-    void writeOptionsKeepWhatTheOtherSetterSet() {
+    void writeOptionSettersPreserveOtherSettings() {
         Durability soon = Durability.interval(Duration.ofMillis(5));
         WriteOptions options = WriteOptions.defaults().overflow(Overflow.REFUSE).durability(soon);
 
@@ -137,7 +137,7 @@ class OptionsTest {
     }
 
     @Test
-    void expiryAndTimeToLiveTakeEachOthersPlaceAndLeaveTheRestAlone() {
+    void expiryAndTimeToLiveReplaceEachOther() {
         Duration hour = Duration.ofHours(1);
         WriteOptions options = WriteOptions.defaults().durability(Durability.OS).overflow(Overflow.REFUSE);
         WriteOptions living = options.timeToLive(hour);
@@ -169,7 +169,7 @@ class OptionsTest {
     }
 
     @Test
-    void aTimeToLiveThatIsNoneIsRefused() {
+    void nonPositiveTimeToLiveIsRejected() {
         for (Duration none : List.of(Duration.ZERO, Duration.ofNanos(-1), Duration.ofDays(-1))) {
             String message = assertThrows(IllegalArgumentException.class, () -> WriteOptions.defaults()
                             .timeToLive(none))

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Deletes of all keys in a range. */
+/** Tests range and prefix deletes. */
 class RangeDeleteTest {
 
     private static final Options OPTIONS = Options.defaults().mergePolicy(MergePolicy.manual());
@@ -25,7 +25,7 @@ class RangeDeleteTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     private static byte[] bytes(String text) {
@@ -47,7 +47,7 @@ class RangeDeleteTest {
     }
 
     @Test
-    void whatLiesBetweenTheBoundsGoesAndNothingElse() {
+    void deletesOnlyKeysWithinTheBounds() {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             put(store, "a", "b", "b/1", "b/2", "c", "d");
 
@@ -76,7 +76,7 @@ class RangeDeleteTest {
 
     /** They take several batches, and only the last one is forced. */
     @Test
-    void manyKeysAreGoneForGoodAfterOneForce() {
+    void largeRangeDeleteIsDurableAfterOneFsync() {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             Batch puts = new Batch();
             for (int i = 0; i < 10_000; i++) {
@@ -96,7 +96,7 @@ class RangeDeleteTest {
 
     /** To see whether a value has expired its record is read. */
     @Test
-    void damagedValuesGoToo() throws IOException {
+    void corruptValuesAreDeletedToo() throws IOException {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             put(store, "a");
             store.put(bytes("b"), bytes("damaged"), WriteOptions.defaults().timeToLive(Duration.ofDays(1)));

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A web server's threads outlive the applications they serve: nothing of an application that has gone may stay with
- * them.
+ * Tests for class loader leaks. A web server's threads outlive its applications and must keep no reference to an
+ * undeployed one.
  */
 class RedeployTest {
 
@@ -26,7 +26,7 @@ class RedeployTest {
     Path directory;
 
     @Test
-    void anApplicationThatClosedItsStoreIsCollected() throws Exception {
+    void classLoaderIsCollectedAfterStoreIsClosed() throws Exception {
         WeakReference<ClassLoader> application = deployAndUndeploy();
         Instant end = Instant.now().plus(Duration.ofMinutes(2));
         while (application.get() != null && Instant.now().isBefore(end)) {

@@ -11,8 +11,7 @@ import java.time.Instant;
 import java.util.function.Consumer;
 
 /**
- * A web application that uses most of a store while it is deployed: {@link RedeployTest} loads it with a class loader
- * of its own.
+ * A web application that exercises most features of a store. {@link RedeployTest} loads it in a separate class loader.
  */
 public final class RedeployedApplication implements Consumer<Path> {
 

@@ -19,8 +19,9 @@ import java.util.spi.ToolProvider;
 import org.junit.jupiter.api.Test;
 
 /**
- * A program that was compiled against a release runs on every later one. {@code released/api.txt} is that release's
- * public API, as {@code javap -public} prints it: what stands there is never changed.
+ * Tests binary compatibility: a program compiled against a release runs on every later release.
+ * {@code released/api.txt} holds the released public API as printed by {@code javap -public}; its entries must never
+ * change.
  */
 class ReleasedApiTest {
 
@@ -33,7 +34,7 @@ class ReleasedApiTest {
             "io.stave.ValueReader");
 
     @Test
-    void everySignatureOfTheReleaseIsStillThere() throws IOException {
+    void everyReleasedSignatureStillExists() throws IOException {
         Map<String, PublicType> released = released();
         Map<String, PublicType> current = current(released.keySet());
         Set<String> missing = new TreeSet<>();
@@ -53,7 +54,7 @@ class ReleasedApiTest {
     }
 
     @Test
-    void whatUsersImplementHasNoNewMethodWithoutABody() throws IOException {
+    void userImplementedTypesGainNoAbstractMethods() throws IOException {
         Map<String, PublicType> released = released();
         Set<String> added = new TreeSet<>();
         current(IMPLEMENTED_BY_USERS).forEach((name, now) -> {

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The stores of a release open in every later one, with everything in them: {@code v1-clean} was closed,
- * {@code v1-killed} was left by a process that was killed. The archives are never changed.
+ * Tests that stores written by a release open without data loss in every later release. {@code v1-clean} was closed
+ * cleanly; {@code v1-killed} was left by a killed process. The archives must never change.
  */
 class ReleasedStoresTest {
 
@@ -33,7 +33,7 @@ class ReleasedStoresTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"v1-clean", "v1-killed"})
-    void aReleasedStoreIsReadAndWrittenWithEverythingInIt(String name) throws IOException {
+    void releasedStoreIsFullyReadableAndWritable(String name) throws IOException {
         unpack(name);
         Map<String, byte[]> expected = released();
 

@@ -18,7 +18,7 @@ class ReportsTest {
             new SegmentStats(7, "0000000000000007.seg", SegmentStats.State.SEALED, 1000, 600, 300, 40, 36, false, 1, 9);
 
     @Test
-    void recoveryAfterACrashIsToldInFull() {
+    void crashRecoveryReportDescribesAllDetails() {
         RecoveryReport report = new RecoveryReport(
                 Duration.ofMillis(42),
                 false,
@@ -49,7 +49,7 @@ class ReportsTest {
     }
 
     @Test
-    void anUneventfulOpenIsOneLine() {
+    void cleanOpenIsDescribedInOneLine() {
         assertEquals(
                 "Opened: 1 key in 1 segment (1 from hints, 0 scanned, 0 bytes) in 5 ms",
                 quietRecovery(false, 1).describe());
@@ -57,7 +57,7 @@ class ReportsTest {
     }
 
     @Test
-    void reportsDoNotChangeWithTheListsTheyWereMadeFrom() {
+    void reportsCopyTheirLists() {
         List<SegmentStats> segments = new ArrayList<>(List.of(SEGMENT));
         MergePlan plan = new MergePlan(segments, 600, 300, List.of());
         Stats stats = stats(segments);
@@ -70,7 +70,7 @@ class ReportsTest {
     }
 
     @Test
-    void aPlanNamesItsSegmentsForTheMergeThatCarriesItOut() {
+    void mergePlanListsItsSegmentIds() {
         MergePlan plan = new MergePlan(List.of(SEGMENT), 600, 300, List.of());
 
         assertEquals(List.of(7L), plan.segmentIds());
@@ -79,7 +79,7 @@ class ReportsTest {
     }
 
     @Test
-    void derivedFiguresFollowFromTheCounters() {
+    void derivedMetricsAreComputedFromCounters() {
         Stats stats = stats(300, 600, 1000, 250);
 
         assertEquals(8, stats.operations().gets());
@@ -92,7 +92,7 @@ class ReportsTest {
     }
 
     @Test
-    void anEmptyStoreAmplifiesNothing() {
+    void emptyStoreHasZeroAmplification() {
         Stats stats = stats(0, 0, 0, 0);
 
         assertEquals(0, stats.space().amplification());

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The jars that carry classes of others, as the build has packed them. */
+/** Checks the packaged jars that bundle third-party classes. */
 class RunnableJarsIT {
 
     private static final String LICENCES = "META-INF/licences/";
@@ -43,7 +43,7 @@ class RunnableJarsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"cli", "server"})
-    void carryAllLicencesAndNoticesOfThoseWhoseClassesTheyCarry(String kind) throws IOException {
+    void includeLicencesAndNoticesOfBundledLibraries(String kind) throws IOException {
         List<String> silent = new ArrayList<>();
         int libraries = 0;
         try (JarFile jar = new JarFile(newest(kind).toFile())) {

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Single keys of a snapshot, and its cursors in loops and streams. */
+/** Tests point lookups in a snapshot, and the use of its cursors in loops and streams. */
 class SnapshotGetTest {
 
     private static byte[] bytes(String text) {
@@ -21,7 +21,7 @@ class SnapshotGetTest {
     }
 
     @Test
-    void snapshotHasTheValueOfItsTime(@TempDir Path directory) {
+    void getReturnsTheValueAsOfTheSnapshot(@TempDir Path directory) {
         try (Stave store = Stave.open(directory)) {
             store.put(bytes("changed"), bytes("old"));
             store.put(bytes("deleted"), bytes("old"));
@@ -44,7 +44,7 @@ class SnapshotGetTest {
     }
 
     @Test
-    void cursorsAreStreamsAndLoops(@TempDir Path directory) {
+    void cursorsWorkInStreamsAndLoops(@TempDir Path directory) {
         try (Stave store = Stave.open(directory)) {
             for (String key : List.of("a", "b", "c")) {
                 store.put(bytes(key), bytes("value"));

@@ -8,7 +8,7 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -30,7 +30,7 @@ class TransactionContentionTest {
     /** A slow fsync is what makes transactions overlap. */
     private Stave openWithSlowSync() {
         GateDirectory slow = new GateDirectory(disk);
-        slow.rule((act, name, position, length) -> LockSupport.parkNanos(act == Act.FORCE ? 200_000 : 0));
+        slow.rule((act, name, position, length) -> LockSupport.parkNanos(act == FileOp.FORCE ? 200_000 : 0));
         return Engine.open(slow, OPTIONS, false);
     }
 

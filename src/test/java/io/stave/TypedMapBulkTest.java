@@ -32,7 +32,7 @@ class TypedMapBulkTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @AfterEach
@@ -53,7 +53,7 @@ class TypedMapBulkTest {
     }
 
     @Test
-    void valuePutAfterTheTestIsNotRemoved() {
+    void valueWrittenAfterThePredicateRanIsNotRemoved() {
         AtomicBoolean race = new AtomicBoolean();
         Codec<String> racing = Codec.of(Codec.STRING::encode, bytes -> {
             if (race.getAndSet(false)) {
@@ -101,7 +101,7 @@ class TypedMapBulkTest {
     }
 
     @Test
-    void storeWithoutFsyncsGetsNone() {
+    void bulkMethodsDoNotFsyncWithOsDurability() {
         try (Stave fast = Engine.open(new SimulatedDirectory(), OPTIONS.durability(Durability.OS), true)) {
             long forces = fast.stats().commits().forces();
             mapOf(fast).putAll(entries(10));
@@ -131,7 +131,7 @@ class TypedMapBulkTest {
     }
 
     @Test
-    void putAllKeepsWhatCameBeforeANull() {
+    void putAllKeepsEntriesBeforeANullValue() {
         Map<String, String> entries = new TreeMap<>(Map.of("a", "1", "c", "3"));
         entries.put("b", null);
         assertThrows(NullPointerException.class, () -> map.putAll(entries));

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.DynamicNode;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A typed store as a map does what Guava's tests ask of every concurrent map. */
+/** Runs Guava's {@code ConcurrentMap} test suite against the map view of a typed store. */
 class TypedMapTest {
 
     private static Stave store;

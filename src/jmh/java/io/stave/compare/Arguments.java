@@ -3,8 +3,8 @@ package io.stave.compare;
 import io.stave.compare.peer.Peer;
 import io.stave.compare.peer.Peers;
 import io.stave.compare.result.Run;
-import io.stave.compare.work.Work;
-import io.stave.compare.work.Works;
+import io.stave.compare.work.Workload;
+import io.stave.compare.work.Workloads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,27 +14,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a run is asked to do.
+ * The options of a benchmark run.
  *
- * @param peers who takes part
- * @param works what is measured, in the order of {@link Works#all()}
- * @param keys how many keys, one run of all works for each
- * @param values how long each value, likewise
- * @param rounds how often all is done
- * @param seconds how long works go on that have no end of their own
- * @param timeoutSeconds when a process is given up
- * @param heap the heap of every process, or empty for what each peer needs
- * @param directory where stores are made; on the file system to be measured
- * @param onto the file of an earlier run that this one goes on with, or empty
- * @param output the file of the results
- * @param jdk home of the JDK that runs the works, or empty for the one that runs this
- * @param jdk22 home of one of 22 or newer, for peers that need it, or empty
+ * @param peers the stores to measure
+ * @param works the workloads, in the order of {@link Workloads#all()}
+ * @param keys the key counts; all workloads run for each
+ * @param values the value lengths; all workloads run for each
+ * @param rounds the number of repetitions
+ * @param seconds the duration of timed workloads
+ * @param timeoutSeconds the timeout of each process
+ * @param heap the heap size of every process, or empty for each peer's default
+ * @param directory where stores are created, on the file system to be measured
+ * @param onto the result file of an earlier run to extend, or empty
+ * @param output the result file
+ * @param jdk the home of the JDK that runs the workloads, or empty for the current one
+ * @param jdk22 the home of a JDK 22 or newer, for peers that need it, or empty
  * @param halodb HaloDB's jar, or empty
- * @param wrap a command that each process is started with, as one that limits its memory; or empty
+ * @param wrap a command prefix for each process, for example to limit its memory, or empty
  */
 record Arguments(
         List<Peer> peers,
-        List<Work> works,
+        List<Workload> works,
         List<Long> keys,
         List<Integer> values,
         int rounds,
@@ -69,7 +69,7 @@ record Arguments(
         DEFAULTS.put("wrap", "");
     }
 
-    /** What differs in the quick form: enough to see where everybody stands in five minutes. */
+    /** The overrides for a quick run, which gives a rough comparison in five minutes. */
     private static final Map<String, String> QUICK = Map.of(
             "peers", "stave,rocksdb-tuned,lmdb,halodb,chronicle-map,limit",
             "works", "durable-16,load,reopen,get-1,miss-1,overwrite",
@@ -79,7 +79,7 @@ record Arguments(
             "seconds", "1",
             "timeout", "60");
 
-    /** What the whole adds to its run: how the cost of an operation grows with the number of keys. */
+    /** The extra run of {@code bench all}, which shows how the cost of an operation grows with the key count. */
     private static final List<String> SCALE = List.of(
             "--peers=stave,rocksdb-tuned,limit",
             "--works=load,reopen,get-1,miss-1",
@@ -99,7 +99,7 @@ record Arguments(
         return parse(Map.of("peers", "stave,rocksdb,lmdb", "keys", "1k,10M,100M"), words);
     }
 
-    /** The same directory and processes, other works, onto the run that these arguments make. */
+    /** Arguments that append the scaling workloads to a run, with the same directory and process options. */
     static Arguments scale(List<String> words, Path run) {
         List<String> all = new ArrayList<>(words);
         all.addAll(SCALE);
@@ -143,7 +143,7 @@ record Arguments(
                 options.get("wrap"));
     }
 
-    /** Without separators, or with the suffixes k and M. */
+    /** Parses a number with an optional suffix k or M. */
     private static long number(String text) {
         String digits = text.replace("_", "");
         if (digits.endsWith("M")) {
@@ -160,13 +160,13 @@ record Arguments(
                 : list(names).stream().map(Peers::named).toList();
     }
 
-    /** In the order that works are done in, whatever order they are named in. */
-    private static List<Work> works(String names) {
+    /** Returns the workloads in execution order, regardless of the order in which they are named. */
+    private static List<Workload> works(String names) {
         if (names.equals("all")) {
-            return Works.all();
+            return Workloads.all();
         }
-        List<Work> named = list(names).stream().map(Works::named).toList();
-        List<Work> works = new ArrayList<>(Works.all());
+        List<Workload> named = list(names).stream().map(Workloads::named).toList();
+        List<Workload> works = new ArrayList<>(Workloads.all());
         works.removeIf(work -> named.stream().noneMatch(one -> one.name().equals(work.name())));
         return works;
     }
@@ -179,7 +179,7 @@ record Arguments(
         return text == null ? "" : text;
     }
 
-    /** {@return what a run keeps of its arguments} */
+    /** {@return the arguments to record in the result file} */
     Map<String, String> facts() {
         Map<String, String> facts = new LinkedHashMap<>();
         facts.put("rounds", Integer.toString(rounds));
@@ -197,7 +197,7 @@ record Arguments(
         return facts;
     }
 
-    /** {@return the run to go on with} */
+    /** {@return the earlier run to extend} */
     Run before() throws IOException {
         return onto.isEmpty() ? Run.NOTHING : Run.read(Path.of(onto));
     }

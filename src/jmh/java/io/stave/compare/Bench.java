@@ -12,35 +12,33 @@ import java.util.List;
  *
  * <pre>
  *   bench run [--peers=... --works=... --keys=... --value=... --rounds=... --seconds=... --dir=... --out=...]
- *   bench quick [the same]
- *   bench report RUN.json [directory of the pages]
+ *   bench quick [same options]
  *   bench restart [--peers=... --keys=... --rounds=... --dir=...]
- *   bench server [turns]       the server beside Redis
- *   bench cluster [turns]      a cluster beside etcd
- *   bench changes [turns [divisor]]   the feed of changes beside that of etcd
- *   bench all [as run]         run, and write the pages
+ *   bench report RUN.json [output directory]
+ *   bench server [rounds]      the server against Redis
+ *   bench cluster [rounds]     a cluster against etcd
+ *   bench changes [rounds [divisor]]   the change feed against etcd's
+ *   bench all [same options]   run, then write the report
  * </pre>
  */
 public final class Bench {
     private static final String USAGE = """
-            ./bench quick                     five minutes: fewer keys, peers and works, one round
+            ./bench quick                     five minutes: fewer keys, peers and workloads, one round
             ./bench all                       everything, then docs/PERFORMANCE.md: many hours
-            ./bench run [options]             a part, into a JSON file
+            ./bench run [options]             selected workloads, written to a JSON file
             ./bench restart [options]         open and close with up to 100 million keys: 15 minutes, 12 GB of disk
-            ./bench server [TURNS]            the server beside Redis, which has to be installed: ten minutes
-            ./bench cluster [TURNS]           three nodes beside three of etcd, which has to be installed: ten minutes
-            ./bench changes [TURNS [DIVISOR]] the feed of changes beside etcd: five minutes; DIVISOR scales it down
-            ./bench report RUN.json           docs/PERFORMANCE.md and its pictures from that file
-            options, with commas between several: --peers= --works= --keys= --value= --rounds= --seconds=
+            ./bench server [TURNS]            the server against Redis, which must be installed: ten minutes
+            ./bench cluster [TURNS]           a three-node cluster against etcd, which must be installed: ten minutes
+            ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
+            ./bench report RUN.json           docs/PERFORMANCE.md and its charts from that file
+            options (lists are comma-separated): --peers= --works= --keys= --value= --rounds= --seconds=
               --timeout=SECONDS --heap=1g --dir=WHERE --out=FILE --jdk=HOME --jdk22=HOME --halodb=JAR
-              --onto=RUN.json: goes on with that run, in rounds of its own
-              --wrap='COMMAND that every process is started with, as one that limits its memory'""";
+              --onto=RUN.json: extends that run with additional rounds
+              --wrap='COMMAND that prefixes every process, for example to limit its memory'""";
 
     private Bench() {}
 
-    /**
-     * Does what the first word says. Ends with 1 if anything that was to be measured was not, with 2 if not understood.
-     */
+    /** Runs a subcommand. Exits with 1 if a measurement failed, and with 2 on a usage error. */
     public static void main(String[] args) throws Exception {
         List<String> words = Arrays.asList(args);
         String verb = words.isEmpty() ? "" : words.get(0);
@@ -76,7 +74,7 @@ public final class Bench {
         end(run);
     }
 
-    /** Not quietly, if anything that was to be measured was not. */
+    /** Exits with an error if any measurement failed. */
     private static void end(Run run) {
         boolean failed = run.measurements().stream()
                 .anyMatch(one -> one.status() != Status.OK && one.status() != Status.SKIPPED);

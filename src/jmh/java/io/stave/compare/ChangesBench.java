@@ -1,6 +1,6 @@
 package io.stave.compare;
 
-import io.stave.compare.FeedWorks.Backlog;
+import io.stave.compare.FeedWorkloads.Backlog;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -11,8 +11,8 @@ import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
- * The feed of changes of one Stave beside that of one etcd, on this machine, measured in turns. Both force each write
- * to disk, and have the same client: gRPC, a call for each watcher, and, where time counts, events with values.
+ * Compares the change feeds of one Stave server and one etcd server on this machine, measured alternately. Both fsync
+ * every write and use the same gRPC client, with one call per watcher. Timed workloads request events with values.
  */
 final class ChangesBench {
 
@@ -23,10 +23,10 @@ final class ChangesBench {
     private static final int WARM_UP_SECONDS = 15;
     private static final int TURN_SECONDS = 3;
 
-    /** For so many turns as {@link #TURNS}; leaves some seconds of five minutes to stop the servers. */
-    private static final Duration LONGEST = Duration.ofSeconds(290);
+    /** The time limit for {@link #TURNS} rounds: five minutes, less a few seconds to stop the servers. */
+    private static final Duration TIME_LIMIT = Duration.ofSeconds(290);
 
-    /** One turn of one server; returns a figure for each row. */
+    /** One round for one server; returns a result for each row. */
     private interface Turn {
         double[] measure() throws Exception;
     }
@@ -38,14 +38,18 @@ final class ChangesBench {
 
     private ChangesBench(int turns, int divisor) {
         if (turns < 1 || divisor < 1 || divisor > FEW_KEYS) {
-            throw new IllegalArgumentException("turns begin at 1, and the divisor is from 1 to " + FEW_KEYS);
+            throw new IllegalArgumentException("TURNS must be at least 1, and DIVISOR between 1 and " + FEW_KEYS);
         }
         this.turns = turns;
         this.divisor = divisor;
-        this.deadline = began.plus(LONGEST.multipliedBy(Math.max(turns, TURNS)).dividedBy(TURNS));
+        this.deadline =
+                began.plus(TIME_LIMIT.multipliedBy(Math.max(turns, TURNS)).dividedBy(TURNS));
     }
 
-    /** Measures and prints a table. Arguments may be the number of turns, and by what to divide sizes and times. */
+    /**
+     * Runs the benchmark and prints a table. Optional arguments: the number of rounds, and a divisor for sizes and
+     * durations.
+     */
     static void run(List<String> words) throws Exception {
         Servers.require("etcd");
         new ChangesBench(
@@ -64,8 +68,8 @@ final class ChangesBench {
                 "resident KiB for each",
                 "resident MiB of the server");
         try (Servers programs = new Servers();
-                FeedWorks stave = startStave(programs);
-                FeedWorks etcd = startEtcd(programs)) {
+                FeedWorkloads stave = startStave(programs);
+                FeedWorkloads etcd = startEtcd(programs)) {
             stave.awaitServer();
             etcd.awaitServer();
             compareLive(stave, etcd);
@@ -78,19 +82,19 @@ final class ChangesBench {
 
     /** Starts a server. */
     private interface Starter {
-        FeedWorks start(Servers programs) throws IOException;
+        FeedWorkloads start(Servers programs) throws IOException;
     }
 
-    /** Takes a new server for each turn, because a used one has resident memory to spare. */
+    /** Starts a new server for each round, because a used one has spare resident memory. */
     private static double[] hold(Starter starter, int watchers) throws Exception {
         try (Servers programs = new Servers();
-                FeedWorks works = starter.start(programs)) {
+                FeedWorkloads works = starter.start(programs)) {
             works.awaitServer();
             return works.hold(watchers);
         }
     }
 
-    private void compareLive(FeedWorks stave, FeedWorks etcd) throws Exception {
+    private void compareLive(FeedWorkloads stave, FeedWorkloads etcd) throws Exception {
         double seconds = (double) TURN_SECONDS / divisor;
         double[] unusedWarmUp = stave.deliver(10, (double) WARM_UP_SECONDS / divisor);
         double[] unusedToo = etcd.deliver(10, seconds);
@@ -112,8 +116,8 @@ final class ChangesBench {
                 "from sending the put, 99 %, us");
     }
 
-    /** Writes once and reads in each turn, because the writing takes most of the time. */
-    private void compareCatchingUp(FeedWorks stave, FeedWorks etcd, int keys) throws Exception {
+    /** Writes once and reads in every round, because writing takes most of the time. */
+    private void compareCatchingUp(FeedWorkloads stave, FeedWorkloads etcd, int keys) throws Exception {
         int changes = CHANGES / divisor;
         Backlog ours = stave.fallBehind(changes, keys);
         Backlog theirs = etcd.fallBehind(changes, keys);
@@ -125,17 +129,18 @@ final class ChangesBench {
                 "events");
     }
 
-    private FeedWorks startStave(Servers programs) throws IOException {
+    private FeedWorkloads startStave(Servers programs) throws IOException {
         int port = Servers.freePort();
         Process server = programs.startStave(
                 "serve", "--data", programs.directory("stave"), "--http-port", "" + port, "--redis-port", "0");
-        return new FeedWorks(new StaveFeed(port), server, deadline);
+        return new FeedWorkloads(new StaveFeed(port), server, deadline);
     }
 
-    private FeedWorks startEtcd(Servers programs) throws IOException {
+    private FeedWorkloads startEtcd(Servers programs) throws IOException {
         int port = Servers.freePort();
-        Process server = programs.startEtcd(0, port, List.of(Servers.freePort()), "--max-txn-ops=" + FeedWorks.BATCH);
-        return new FeedWorks(new EtcdFeed(port), server, deadline);
+        Process server =
+                programs.startEtcd(0, port, List.of(Servers.freePort()), "--max-txn-ops=" + FeedWorkloads.BATCH);
+        return new FeedWorkloads(new EtcdFeed(port), server, deadline);
     }
 
     private void compare(String work, Turn stave, Turn etcd, String... rows) throws Exception {
@@ -150,7 +155,7 @@ final class ChangesBench {
             double our = median(turn -> ours.get(turn)[row]);
             double their = median(turn -> theirs.get(turn)[row]);
             double ratio = median(turn -> ours.get(turn)[row] / theirs.get(turn)[row]);
-            // An event may come before the acknowledgement, and a ratio of such times says nothing.
+            // An event may precede the acknowledgement, and a ratio of negative times is meaningless.
             String shown = our > 0 && their > 0 && ratio > 0 ? text("%.2f", ratio) : "";
             System.out.println(text("| %s: %s | %s | %s | %s |", work, rows[row], figure(our), figure(their), shown));
         }

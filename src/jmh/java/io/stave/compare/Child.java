@@ -1,16 +1,16 @@
 package io.stave.compare;
 
 import io.stave.compare.peer.Peers;
-import io.stave.compare.peer.Way;
+import io.stave.compare.peer.WriteMethod;
 import io.stave.compare.result.Json;
 import io.stave.compare.work.Context;
-import io.stave.compare.work.Figures;
+import io.stave.compare.work.Results;
 import io.stave.compare.work.Signals;
-import io.stave.compare.work.Works;
+import io.stave.compare.work.Workloads;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The process in which one work is done: says the figures in one line, or fails with a stack trace. */
+/** The child process that runs one workload. It prints the results on one line, or fails with a stack trace. */
 public final class Child {
     private Child() {}
 
@@ -27,19 +27,19 @@ public final class Child {
                 Long.toString(context.seed()));
     }
 
-    /** Does the work. */
+    /** Runs the workload. */
     public static void main(String[] args) throws Exception {
         Signals.own();
         Context context = new Context(
                 Peers.named(args[1]),
-                Way.valueOf(args[2]),
+                WriteMethod.valueOf(args[2]),
                 Path.of(args[3]),
                 Long.parseLong(args[4]),
                 Integer.parseInt(args[5]),
                 Double.parseDouble(args[6]),
                 Long.parseLong(args[7]));
         try {
-            Figures figures = Works.named(args[0]).run(context);
+            Results figures = Workloads.named(args[0]).run(context);
             Signals.say(Signals.RESULT + Json.write(figures.all(), false));
         } catch (Throwable e) {
             e.printStackTrace();

@@ -1,8 +1,8 @@
 package io.stave.compare;
 
 import com.google.protobuf.ByteString;
+import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;
-import io.stave.server.cluster.Founding;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.ServiceException;
 import io.vertx.core.Future;
@@ -19,10 +19,9 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Three nodes of Stave beside three of etcd, all on this machine, measured in turns. The clients of both are this
- * program; each sends its next request when the last is answered, and they are spread over all nodes. Those of Stave
- * are Jedis, those of etcd speak gRPC. Traffic between the nodes of Stave is encrypted, between those of etcd it is
- * not.
+ * Compares a three-node Stave cluster with a three-node etcd cluster on this machine, measured alternately. This
+ * program runs closed-loop clients spread over all nodes, using Jedis for Stave and gRPC for etcd. Traffic between
+ * Stave nodes is encrypted; traffic between etcd nodes is not.
  */
 final class ClusterBench implements AutoCloseable {
 
@@ -36,7 +35,7 @@ final class ClusterBench implements AutoCloseable {
 
     private static final byte[] VALUE = Feed.VALUE.toByteArray();
 
-    /** What clients do until it is stopped. */
+    /** The load that clients generate until it is stopped. */
     private static final class Load {
         private final boolean put;
         private final AtomicLong answered = new AtomicLong();
@@ -63,7 +62,7 @@ final class ClusterBench implements AutoCloseable {
         this.turns = turns;
     }
 
-    /** Measures and prints a table. The one argument there may be is the number of turns. */
+    /** Runs the benchmark and prints a table. The optional argument is the number of rounds. */
     static void run(List<String> words) throws Exception {
         Servers.require("etcd");
         try (ClusterBench bench = new ClusterBench(words.isEmpty() ? 5 : Integer.parseInt(words.get(0)))) {
@@ -81,7 +80,7 @@ final class ClusterBench implements AutoCloseable {
 
     private void startStaves() throws Exception {
         Path first = Path.of(programs.directory("node-0"));
-        String word = Founding.found(first, "127.0.0.1:" + Servers.freePort());
+        String word = ClusterBootstrap.create(first, "127.0.0.1:" + Servers.freePort());
         for (int i = 0; i < NODES; i++) {
             int port = Servers.freePort();
             List<String> command = new ArrayList<>(List.of(
@@ -99,9 +98,9 @@ final class ClusterBench implements AutoCloseable {
         }
     }
 
-    /** Shows what a put costs while the nodes are being compiled, which also warms them up. */
+    /** Shows the cost of a put during JIT compilation, which also warms up the nodes. */
     private void firstMinute() throws InterruptedException {
-        System.out.println("| until second | puts, k/s | processor time of all nodes, ms a put |\n|--:|--:|--:|");
+        System.out.println("| until second | puts, k/s | CPU time of all nodes, ms per put |\n|--:|--:|--:|");
         for (int step = 1; step <= FIRST_STEPS; step++) {
             long before = Servers.processorNanos(nodes);
             double rate = measure(staves, this::stave, true, 64, STEP_SECONDS);
@@ -112,11 +111,11 @@ final class ClusterBench implements AutoCloseable {
     }
 
     private void idle() throws InterruptedException {
-        TimeUnit.SECONDS.sleep(IDLE_SECONDS); // for merges and the compiler to end
+        TimeUnit.SECONDS.sleep(IDLE_SECONDS); // let merges and JIT compilation finish
         long before = Servers.processorNanos(nodes);
         TimeUnit.SECONDS.sleep(IDLE_SECONDS);
         double share = (Servers.processorNanos(nodes) - before) / 1e9 / NODES / IDLE_SECONDS;
-        System.out.printf(Locale.ROOT, "%nEach idle node of Stave takes %.1f %% of a processor.%n", 100 * share);
+        System.out.printf(Locale.ROOT, "%nEach idle Stave node uses %.1f%% of a CPU.%n", 100 * share);
     }
 
     private static boolean takesPuts(int port) {
@@ -145,7 +144,7 @@ final class ClusterBench implements AutoCloseable {
         for (int i = 0; i < NODES; i++) {
             Process unused = programs.startEtcd(i, etcds.get(i), peers);
         }
-        TimeUnit.SECONDS.sleep(5); // they elect a leader within two
+        TimeUnit.SECONDS.sleep(5); // they elect a leader within two seconds
     }
 
     private void compare(boolean put, int clients) throws Exception {
@@ -172,7 +171,7 @@ final class ClusterBench implements AutoCloseable {
                 ServerBench.median(ratios));
     }
 
-    /** A single client asks each node for the same time, so that it does not matter which one leads. */
+    /** A single client spends equal time on each node, so that it does not matter which one leads. */
     private double turn(List<Integer> ports, Starter client, boolean put, int clients) throws InterruptedException {
         if (clients > 1) {
             return measure(ports, client, put, clients, TURN_SECONDS);
@@ -184,7 +183,7 @@ final class ClusterBench implements AutoCloseable {
         return sum / NODES;
     }
 
-    /** Returns how many requests were answered in a second. */
+    /** Returns completed requests per second. */
     private double measure(List<Integer> ports, Starter client, boolean put, int clients, int seconds)
             throws InterruptedException {
         Load load = new Load(put);
@@ -197,7 +196,7 @@ final class ClusterBench implements AutoCloseable {
         double rate = (load.answered.get() - before) * 1e9 / (System.nanoTime() - began);
         load.stopped = true;
         if (rate == 0) {
-            throw new IllegalStateException("nothing was answered");
+            throw new IllegalStateException("no request completed");
         }
         return rate;
     }
@@ -234,7 +233,7 @@ final class ClusterBench implements AutoCloseable {
                         callEtcd(etcd, random, load);
                     }
                 },
-                failure -> System.err.println("a client of etcd gives up: " + failure));
+                failure -> System.err.println("etcd client failed: " + failure));
     }
 
     @Override

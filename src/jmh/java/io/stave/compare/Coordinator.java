@@ -1,18 +1,18 @@
 package io.stave.compare;
 
+import io.stave.compare.peer.DurabilityGuarantee;
 import io.stave.compare.peer.LimitPeer;
 import io.stave.compare.peer.Mode;
 import io.stave.compare.peer.Peer;
-import io.stave.compare.peer.Promise;
-import io.stave.compare.peer.Way;
+import io.stave.compare.peer.WriteMethod;
 import io.stave.compare.result.Fairness;
 import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
 import io.stave.compare.work.Context;
 import io.stave.compare.work.Directories;
-import io.stave.compare.work.Work;
-import io.stave.compare.work.Works;
+import io.stave.compare.work.Workload;
+import io.stave.compare.work.Workloads;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -24,8 +24,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Does all works with all peers, round after round, and keeps what was measured: after each peer the file is replaced.
- * What goes onto an earlier run has rounds of its own, for figures are compared within a round.
+ * Runs all workloads against all peers, round by round, and rewrites the result file after each peer. A run that
+ * extends an earlier one gets its own rounds, because results are compared only within a round.
  */
 final class Coordinator {
     private static final long SEED = 20_260_101;
@@ -71,8 +71,8 @@ final class Coordinator {
     }
 
     /**
-     * Each round begins with another peer, and every other one goes backwards, so that nobody always comes first, or
-     * after the same one.
+     * Rotates the peers each round and reverses every other round, so that no peer always runs first or after the same
+     * one.
      */
     static <T> List<T> inTurn(List<T> all, int round) {
         List<T> turned = new ArrayList<>(all);
@@ -101,7 +101,7 @@ final class Coordinator {
         return facts;
     }
 
-    /** One peer's works, in order, on one amount of data. */
+    /** The workloads of one peer for one data size, in order. */
     private final class Chain {
         private final int round;
         private final Peer peer;
@@ -109,7 +109,7 @@ final class Coordinator {
         private final int valueBytes;
         private final Path loaded;
 
-        /** Why there is no loaded store; empty while there is one, null before it was tried. */
+        /** Why there is no loaded store: empty if there is one, null before the load was attempted. */
         private String noStore;
 
         Chain(int round, Peer peer, long keys, int valueBytes) {
@@ -121,17 +121,17 @@ final class Coordinator {
         }
 
         void run() throws IOException, InterruptedException {
-            for (Work work : arguments.works()) {
+            for (Workload work : arguments.works()) {
                 if (!takesPart(work)) {
                     continue;
                 }
-                for (Way way : work.ways(peer)) {
+                for (WriteMethod way : work.ways(peer)) {
                     String why = whyNot(work);
                     if (why != null) {
                         keep(work.name(), way, 0, Launcher.Ended.badly(Status.SKIPPED, why));
-                    } else if (work.name().equals(Works.LOAD)) {
+                    } else if (work.name().equals(Workloads.LOAD)) {
                         load(work, way);
-                    } else if (work.needs() == Work.Needs.EMPTY || peer instanceof LimitPeer) {
+                    } else if (work.needs() == Workload.Needs.EMPTY || peer instanceof LimitPeer) {
                         measureEmpty(work, way);
                     } else {
                         measureLoaded(work, way);
@@ -141,22 +141,22 @@ final class Coordinator {
             Directories.delete(loaded);
         }
 
-        private boolean takesPart(Work work) {
+        private boolean takesPart(Workload work) {
             return (peer.only().isEmpty() || peer.only().contains(work.name()))
                     && (!(peer instanceof LimitPeer) || work.hasLimit());
         }
 
-        private String whyNot(Work work) {
-            Promise promise = peer.promise(work.mode());
+        private String whyNot(Workload work) {
+            DurabilityGuarantee promise = peer.promise(work.mode());
             if (!Fairness.admits(work.mode(), promise)) {
-                return work.mode() == Mode.FORCED ? "does not force" : "cannot but force";
+                return work.mode() == Mode.FORCED ? "does not fsync" : "always fsyncs";
             }
             String refusal = work.refuses(peer);
             return refusal != null ? refusal : launcher.obstacle(peer);
         }
 
-        /** The store that the usual way leaves behind is the one that all other works are given. */
-        private void load(Work work, Way way) throws IOException, InterruptedException {
+        /** The store loaded with the default write method is the one that all other workloads use. */
+        private void load(Workload work, WriteMethod way) throws IOException, InterruptedException {
             if (peer instanceof LimitPeer || way != peer.ways().get(0)) {
                 measureEmpty(work, way);
             } else if (noStore == null) {
@@ -165,14 +165,14 @@ final class Coordinator {
             }
         }
 
-        private void measureEmpty(Work work, Way way) throws IOException, InterruptedException {
+        private void measureEmpty(Workload work, WriteMethod way) throws IOException, InterruptedException {
             Path empty = scratch.resolve(peer.name() + "-empty");
             measure(work, way, empty);
             Directories.delete(empty);
         }
 
-        private void measureLoaded(Work work, Way way) throws IOException, InterruptedException {
-            load(Works.named(Works.LOAD), peer.ways().get(0));
+        private void measureLoaded(Workload work, WriteMethod way) throws IOException, InterruptedException {
+            load(Workloads.named(Workloads.LOAD), peer.ways().get(0));
             if (!noStore.isEmpty()) {
                 keep(work.name(), way, 0, Launcher.Ended.badly(Status.FAILED, noStore));
                 return;
@@ -187,7 +187,8 @@ final class Coordinator {
             measure(work, way, loaded);
         }
 
-        private Launcher.Ended measure(Work work, Way way, Path directory) throws IOException, InterruptedException {
+        private Launcher.Ended measure(Workload work, WriteMethod way, Path directory)
+                throws IOException, InterruptedException {
             Files.createDirectories(directory);
             Directories.sync(scratch);
             long start = System.nanoTime();
@@ -196,11 +197,11 @@ final class Coordinator {
             return ended;
         }
 
-        private Context context(Way way, Path directory) {
+        private Context context(WriteMethod way, Path directory) {
             return new Context(peer, way, directory, keys, valueBytes, arguments.seconds(), SEED + round);
         }
 
-        private void keep(String work, Way way, double seconds, Launcher.Ended ended) {
+        private void keep(String work, WriteMethod way, double seconds, Launcher.Ended ended) {
             Measurement measurement = new Measurement(
                     round,
                     work,

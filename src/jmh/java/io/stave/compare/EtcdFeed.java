@@ -11,8 +11,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The feed of the etcd at a port. The few messages are written and read by hand, which saves a library; the numbers of
- * the fields are those of etcd's rpc.proto and kv.proto.
+ * The change feed of an etcd server. The few messages are encoded by hand to avoid a dependency; field numbers are from
+ * etcd's rpc.proto and kv.proto.
  */
 record EtcdFeed(int port) implements Feed {
 
@@ -31,7 +31,7 @@ record EtcdFeed(int port) implements Feed {
     private static final int ENTRY_REVISION = 3;
     private static final int ENTRY_VALUE = 5;
 
-    /** A linearizable get; the future has the answer as it came. */
+    /** A linearizable get; the future holds the raw response. */
     Future<ByteString> get(Grpc client, ByteString key) {
         return client.call(port, "/etcdserverpb.KV/Range", field(KEY, key));
     }
@@ -75,7 +75,7 @@ record EtcdFeed(int port) implements Feed {
     private static void readEvents(CodedInputStream in, Listener listener) throws IOException {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (WireFormat.getTagFieldNumber(tag)) {
-                case ANSWER_CANCELED -> throw new IllegalStateException("etcd cancels the watch");
+                case ANSWER_CANCELED -> throw new IllegalStateException("etcd canceled the watch");
                 case ANSWER_EVENT -> {
                     int outer = in.pushLimit(in.readRawVarint32());
                     int event = seek(in, EVENT_ENTRY).pushLimit(in.readRawVarint32());
@@ -101,7 +101,7 @@ record EtcdFeed(int port) implements Feed {
         }
     }
 
-    /** Goes forward to the value of a field, which works because etcd writes fields in the order of their numbers. */
+    /** Skips forward to a field's value. This works because etcd writes fields in numeric order. */
     private static CodedInputStream seek(CodedInputStream in, int number) throws IOException {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             if (WireFormat.getTagFieldNumber(tag) == number) {
@@ -109,7 +109,7 @@ record EtcdFeed(int port) implements Feed {
             }
             in.skipField(tag);
         }
-        throw new IOException("a message of etcd lacks field " + number);
+        throw new IOException("etcd message lacks field " + number);
     }
 
     private static ByteString putRequest(ByteString key) {

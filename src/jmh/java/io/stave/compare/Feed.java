@@ -4,17 +4,17 @@ import com.google.protobuf.ByteString;
 import io.vertx.core.Future;
 import java.util.List;
 
-/** Writing to a server and watching its changes, over gRPC. A version is what etcd calls a revision. */
+/** A gRPC client that writes to a server and watches its changes. A version is what etcd calls a revision. */
 interface Feed {
 
-    /** What each key is set to. */
+    /** The value of every key. */
     ByteString VALUE = ByteString.copyFrom(new byte[100]);
 
-    /** Is told what a watch brings. */
+    /** Receives the events of a watch. */
     interface Listener {
         void changed(ByteString key, long version, ByteString value);
 
-        /** Follows the changes of each message. The first message says that the watch has begun. */
+        /** Called after the changes of each message. The first message signals that the watch has started. */
         void reached(String cursor);
     }
 
@@ -25,9 +25,9 @@ interface Feed {
     Future<long[]> putAll(Grpc client, List<ByteString> keys);
 
     /**
-     * Watches after a cursor or, if that is empty, from now on. The future fails when the watch ends.
+     * Watches from a cursor, or from now if it is empty. The future fails when the watch ends.
      *
-     * @param values whether events have to have them; those of etcd always do
+     * @param values whether events must include values; etcd's always do
      */
     Future<Void> watch(Grpc client, String prefix, String cursor, boolean values, Listener listener);
 }

@@ -17,13 +17,13 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** A client of gRPC servers on this machine. Takes and gives messages as bytes, so that it serves Stave and etcd. */
+/** A gRPC client for local servers. It handles messages as raw bytes, so it works with both Stave and etcd. */
 final class Grpc implements AutoCloseable {
 
-    /** Before each message: whether it is compressed, and its length. */
+    /** The message prefix: a compression flag and the length. */
     private static final int HEAD_BYTES = 5;
 
-    /** With the 64 KiB that HTTP/2 begins with, a server that has much to send would wait for the client. */
+    /** With HTTP/2's default window of 64 KiB, a busy server would wait for the client. */
     private static final int WINDOW_BYTES = 4 << 20;
 
     private final Vertx vertx = Vertx.vertx();
@@ -40,7 +40,7 @@ final class Grpc implements AutoCloseable {
                 new PoolOptions().setHttp2MaxSize(connections));
     }
 
-    /** Calls a method that has one answer. */
+    /** Calls a unary method. */
     Future<ByteString> call(int port, String method, ByteString message) {
         return send(port, method, message, response -> response.body().map(body -> {
             if (body.length() == 0) {
@@ -50,7 +50,7 @@ final class Grpc implements AutoCloseable {
         }));
     }
 
-    /** Calls a method whose answers are not to end. The future fails if they do, or if {@code each} throws. */
+    /** Calls a method with an endless response stream. The future fails if the stream ends or {@code each} throws. */
     Future<Void> stream(int port, String method, ByteString message, Consumer<ByteString> each) {
         return send(port, method, message, response -> {
             Promise<Void> end = Promise.promise();
@@ -67,7 +67,10 @@ final class Grpc implements AutoCloseable {
         });
     }
 
-    /** Cuts bytes into messages. Not a buffer that grows, whose copying would be charged to etcd's long messages. */
+    /**
+     * Splits a byte stream into messages. It avoids a growing buffer, whose copying would penalize etcd's large
+     * messages.
+     */
     private static final class Messages {
         private final Consumer<ByteString> each;
         private final byte[] head = new byte[HEAD_BYTES];

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Starts a process for each work, and ends it when it must. */
+/** Runs each workload in a child process, and kills it when required. */
 final class Launcher {
     private static final int KILLED = 137;
     private static final int TAIL = 12;
@@ -35,7 +35,7 @@ final class Launcher {
     private final Arguments arguments;
     private final Path errors;
 
-    /** Errors of the process that runs go to this file. */
+    /** The child's standard error goes to the given file. */
     Launcher(Arguments arguments, Path errors) {
         this.arguments = arguments;
         this.errors = errors;
@@ -44,19 +44,19 @@ final class Launcher {
     /** Why the peer cannot be run here, or null. */
     String obstacle(Peer peer) {
         if (peer.name().equals("halodb") && !Files.isRegularFile(Path.of(arguments.halodb()))) {
-            return "its jar is not there: name it with --halodb= or STAVE_BENCH_HALODB";
+            return "jar not found: set it with --halodb= or STAVE_BENCH_HALODB";
         }
         return release(home(peer)) >= peer.javaRelease()
                 ? null
-                : "needs Java " + peer.javaRelease() + ": name one with --jdk22= or STAVE_BENCH_JDK22";
+                : "needs Java " + peer.javaRelease() + ": set one with --jdk22= or STAVE_BENCH_JDK22";
     }
 
-    /** Does a work to its end. */
+    /** Runs a workload to completion. */
     Ended run(String work, Context context) throws IOException, InterruptedException {
         return run(work, context, false);
     }
 
-    /** Kills the process as soon as it says that it is ready. Its end is good if that is what it died of. */
+    /** Kills the process as soon as it reports that it is ready. Succeeds only if it died from that signal. */
     Ended kill(String work, Context context) throws IOException, InterruptedException {
         return run(work, context, true);
     }
@@ -74,7 +74,7 @@ final class Launcher {
             if (!process.waitFor(arguments.timeoutSeconds(), TimeUnit.SECONDS)) {
                 process.destroyForcibly().waitFor();
                 reader.join();
-                return Ended.badly(Status.TIMEOUT, "not done after " + arguments.timeoutSeconds() + " s");
+                return Ended.badly(Status.TIMEOUT, "timed out after " + arguments.timeoutSeconds() + " s");
             }
             reader.join();
         } finally {
@@ -87,7 +87,8 @@ final class Launcher {
         if (kill) {
             return exit == KILLED && last.equals(Signals.READY)
                     ? new Ended(Status.OK, "", Map.of())
-                    : Ended.badly(Status.FAILED, "was not killed as it was meant to: exit " + exit + "; " + tail());
+                    : Ended.badly(
+                            Status.FAILED, "expected the process to be killed, got exit code " + exit + "; " + tail());
         }
         if (exit != 0 || !last.startsWith(Signals.RESULT)) {
             return Ended.badly(Status.FAILED, "exit " + exit + "; " + tail());
@@ -110,11 +111,11 @@ final class Launcher {
                 }
             }
         } catch (IOException e) {
-            // The process died; its exit code tells.
+            // The process died; its exit code says why.
         }
     }
 
-    /** What tells most: the exception and its causes, else the last lines. */
+    /** The most useful part of the error output: the exception and its causes, or else the last lines. */
     private String tail() throws IOException {
         List<String> lines =
                 Files.readString(errors, StandardCharsets.ISO_8859_1).lines().toList();
@@ -149,13 +150,13 @@ final class Launcher {
         return command;
     }
 
-    /** The JDK for a peer: the one for newer releases only if the usual one is too old. */
+    /** The JDK for a peer: the default one, unless it is too old. */
     private String home(Peer peer) {
         String usual = arguments.jdk().isEmpty() ? System.getProperty("java.home") : arguments.jdk();
         return release(usual) < peer.javaRelease() && !arguments.jdk22().isEmpty() ? arguments.jdk22() : usual;
     }
 
-    /** The release of a JDK, as the file that each has says; 0 if it does not. */
+    /** The JDK's major version from its {@code release} file, or 0 if unknown. */
     private static int release(String home) {
         try {
             Matcher version =

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Where a run takes place, as far as it bears on the figures. Linux tells; elsewhere some facts are missing. */
+/** Collects the properties of the machine that affect the results. Some are available only on Linux. */
 final class Machine {
     private Machine() {}
 
@@ -25,7 +25,7 @@ final class Machine {
         facts.put("kernel", System.getProperty("os.name") + " " + System.getProperty("os.version"));
         facts.put("file system", Files.getFileStore(directory).type());
         facts.put("transparent huge pages", found("/sys/kernel/mm/transparent_hugepage/enabled", "\\[(.*)\\]"));
-        // Where free memory goes back to a host after two seconds, the first touch of a page costs microseconds.
+        // If free memory is returned to the hypervisor after two seconds, first touching a page costs microseconds.
         facts.put(
                 "free page reporting from order",
                 found("/sys/module/page_reporting/parameters/page_reporting_order", "(\\S+)"));

@@ -2,12 +2,12 @@ package io.stave.compare;
 
 import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Status;
-import io.stave.compare.work.Figures;
+import io.stave.compare.work.Results;
 import java.util.Locale;
 
-/** What is said while a run goes on: a line for each process. */
+/** Prints the progress of a run, one line per process. */
 final class Progress {
-    private static final int LONGEST_REASON = 160;
+    private static final int MAX_REASON_LENGTH = 160;
 
     private Progress() {}
 
@@ -24,12 +24,12 @@ final class Progress {
         if (one.status() != Status.OK) {
             String reason = one.reason();
             return what + "  " + one.status() + ": "
-                    + (reason.length() > LONGEST_REASON ? reason.substring(0, LONGEST_REASON) + "…" : reason);
+                    + (reason.length() > MAX_REASON_LENGTH ? reason.substring(0, MAX_REASON_LENGTH) + "…" : reason);
         }
         Double opened = one.figures().get("openSeconds");
         String figure = opened != null
                 ? String.format(Locale.ROOT, "%,12.3f s", opened)
-                : String.format(Locale.ROOT, "%,12.0f /s", one.figures().getOrDefault(Figures.RATE, 0.0));
+                : String.format(Locale.ROOT, "%,12.0f /s", one.figures().getOrDefault(Results.RATE, 0.0));
         return what + figure + String.format(Locale.ROOT, "  (%.1f s)", one.seconds());
     }
 }

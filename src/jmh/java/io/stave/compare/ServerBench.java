@@ -13,9 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The server beside Redis: whole processes on this machine, measured in turns by the same programs, which are
- * {@code redis-benchmark} and, for HTTP, {@code wrk}. What counts is the ratio of each turn; the table has their
- * medians.
+ * Compares the server with Redis on this machine. Both are measured alternately with {@code redis-benchmark}, and HTTP
+ * with {@code wrk}. A ratio is computed for each round, and the table shows the medians.
  */
 final class ServerBench {
 
@@ -30,20 +29,20 @@ final class ServerBench {
     private static final int TURN_SECONDS = 2;
     private static final long LARGE_BYTES = 2L << 30;
 
-    /** {@code redis-benchmark} ends a work with a line like this. */
+    /** The summary line of {@code redis-benchmark}. */
     private static final Pattern RATE = Pattern.compile("([\\d.]+) requests per second");
 
     private static final Pattern HTTP_RATE = Pattern.compile("Requests/sec:\\s+([\\d.]+)");
 
-    private record Work(String command, int clients, int pipelined) {
+    private record RedisWorkload(String command, int clients, int pipelined) {
         String title() {
             return command.toUpperCase(Locale.ROOT) + ", " + clients + (clients == 1 ? " client" : " clients")
                     + (pipelined == 1 ? "" : ", " + pipelined + " at a time");
         }
     }
 
-    private static final Work SET = new Work("set", CONNECTIONS, 1);
-    private static final Work GET = new Work("get", CONNECTIONS, 1);
+    private static final RedisWorkload SET = new RedisWorkload("set", CONNECTIONS, 1);
+    private static final RedisWorkload GET = new RedisWorkload("get", CONNECTIONS, 1);
 
     private final Servers programs = new Servers();
     private final int turns;
@@ -52,21 +51,21 @@ final class ServerBench {
         this.turns = turns;
     }
 
-    /** Measures and prints a table. The one argument there may be is the number of turns. */
+    /** Runs the benchmark and prints a table. The optional argument is the number of rounds. */
     static void run(List<String> words) throws Exception {
         int turns = words.isEmpty() ? 5 : Integer.parseInt(words.get(0));
         Servers.require("redis-server", "redis-benchmark", "wrk", "curl");
         ServerBench bench = new ServerBench(turns);
         try (Servers programs = bench.programs) {
             System.out.println(
-                    "| work | Stave, k/s | Redis, k/s | Stave / Redis | the same for processor time a request |\n|---|--:|--:|--:|--:|");
-            bench.compare("forced", "sync", "always", List.of(SET, new Work("set", CONNECTIONS, PIPELINED)));
-            List<Work> works = new ArrayList<>();
+                    "| workload | Stave, k/s | Redis, k/s | Stave / Redis | CPU time per request, Stave / Redis |\n|---|--:|--:|--:|--:|");
+            bench.compare("forced", "sync", "always", List.of(SET, new RedisWorkload("set", CONNECTIONS, PIPELINED)));
+            List<RedisWorkload> works = new ArrayList<>();
             for (String command : List.of("set", "get")) {
                 for (int clients : new int[] {CONNECTIONS, 1, MANY_CONNECTIONS}) {
-                    works.add(new Work(command, clients, 1));
+                    works.add(new RedisWorkload(command, clients, 1));
                 }
-                works.add(new Work(command, CONNECTIONS, PIPELINED));
+                works.add(new RedisWorkload(command, CONNECTIONS, PIPELINED));
             }
             bench.compare("not forced", "os", "no", works);
             bench.http();
@@ -108,10 +107,11 @@ final class ServerBench {
         return new Ports(stave, http, redis, ours, theirs);
     }
 
-    private void compare(String name, String durability, String appendfsync, List<Work> works) throws Exception {
+    private void compare(String name, String durability, String appendfsync, List<RedisWorkload> works)
+            throws Exception {
         Ports servers = start(durability, appendfsync);
         double unusedWarmUp = redis(servers.stave, SET, 20_000, WARM_UP_SECONDS);
-        for (Work work : works) {
+        for (RedisWorkload work : works) {
             double[] staves = new double[turns];
             double[] redises = new double[turns];
             double[] costs = new double[turns];
@@ -130,8 +130,8 @@ final class ServerBench {
         programs.stopAll();
     }
 
-    /** Runs for about so many seconds if {@code rate} is what the server does; returns what it did. */
-    private double redis(int port, Work work, double rate, int seconds) throws Exception {
+    /** Runs for about {@code seconds}, assuming the given rate, and returns the measured rate. */
+    private double redis(int port, RedisWorkload work, double rate, int seconds) throws Exception {
         long requests = Math.max(work.clients * (long) work.pipelined, (long) (rate * seconds));
         return rate(
                 RATE,
@@ -152,7 +152,7 @@ final class ServerBench {
                 "" + requests);
     }
 
-    /** HTTP beside the Redis protocol of the same server, and a large value beside copying the file. */
+    /** Compares HTTP with the Redis protocol on the same server, and a large value transfer with a file copy. */
     private void http() throws Exception {
         Ports servers = start("sync", "always");
         String url = "http://127.0.0.1:" + servers.http + "/kv/";
@@ -199,7 +199,7 @@ final class ServerBench {
                 down,
                 copied);
         if (Files.mismatch(file, copy) >= 0) {
-            throw new IllegalStateException("what came back is another value");
+            throw new IllegalStateException("downloaded value differs from the uploaded one");
         }
     }
 

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Servers that are measured: processes on this machine, with their data in one directory; all are gone at the end. */
+/** The local server processes under test, with their data in one directory. Closing stops them and deletes the data. */
 final class Servers implements AutoCloseable {
 
     private final Path scratch = Files.createTempDirectory("stave-server-bench");
@@ -28,7 +28,7 @@ final class Servers implements AutoCloseable {
         for (String program : programs) {
             if (Stream.of(System.getenv("PATH").split(":"))
                     .noneMatch(directory -> Files.isExecutable(Path.of(directory, program)))) {
-                throw new IllegalArgumentException(program + " is needed and was not found");
+                throw new IllegalArgumentException(program + " is required but was not found");
             }
         }
     }
@@ -53,7 +53,7 @@ final class Servers implements AutoCloseable {
     Process startStave(String... words) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:FreqInlineSize=50", // these three as the script 'stave' has them
+                "-XX:FreqInlineSize=50", // these three flags match the 'stave' script
                 "-XX:InlineSmallCode=500",
                 "-XX:MaxInlineLevel=6",
                 "-cp",
@@ -63,7 +63,7 @@ final class Servers implements AutoCloseable {
         return start(command.toArray(String[]::new));
     }
 
-    /** Starts one node of etcd; {@code peers} are the ports at which all its nodes reach each other. */
+    /** Starts one etcd node; {@code peers} are the peer ports of all nodes. */
     Process startEtcd(int node, int port, List<Integer> peers, String... more) throws IOException {
         List<String> cluster = new ArrayList<>();
         for (int i = 0; i < peers.size(); i++) {
@@ -85,7 +85,7 @@ final class Servers implements AutoCloseable {
         return start(command.toArray(String[]::new));
     }
 
-    /** How much processor time these have taken so far. */
+    /** The total CPU time that the processes have used. */
     static long processorNanos(List<Process> processes) {
         return processes.stream()
                 .mapToLong(process ->
@@ -112,7 +112,7 @@ final class Servers implements AutoCloseable {
                 TimeUnit.MILLISECONDS.sleep(100);
             }
         }
-        throw new IllegalStateException("nobody answers on port " + port);
+        throw new IllegalStateException("no server is responding on port " + port);
     }
 
     void stopAll() throws InterruptedException {

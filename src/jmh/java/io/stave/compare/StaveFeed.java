@@ -16,7 +16,7 @@ import io.vertx.core.Future;
 import java.io.UncheckedIOException;
 import java.util.List;
 
-/** The feed of the Stave at a port. */
+/** The change feed of a Stave server. */
 record StaveFeed(int port) implements Feed {
 
     @Override

@@ -5,7 +5,10 @@ import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import java.util.Arrays;
 
-/** Watches the numbered keys of a prefix and keeps their versions, so that no server is fast by being wrong. */
+/**
+ * Watches the numbered keys under a prefix and tracks their versions, to verify that the server delivers correct
+ * events.
+ */
 final class Watcher implements Feed.Listener {
 
     private static final int DIGITS = 9;
@@ -22,7 +25,7 @@ final class Watcher implements Feed.Listener {
     private long events;
     private long eventsBefore;
 
-    /** Begins to watch the keys 0 to {@code keys} − 1 after a cursor or, if that is empty, from now on. */
+    /** Starts watching keys 0 to {@code keys} − 1 from a cursor, or from now if it is empty. */
     Watcher(Feed feed, Grpc client, String prefix, int keys, String cursor, boolean values) {
         this.prefix = ByteString.copyFromUtf8(prefix);
         this.versions = new long[keys];
@@ -52,7 +55,7 @@ final class Watcher implements Feed.Listener {
         return waiting.future();
     }
 
-    /** Returns how many events came; throws unless the last one of each key had the version that was acknowledged. */
+    /** Returns the number of events. Throws unless the last event of each key has the acknowledged version. */
     synchronized long verify(long[] written) {
         int key = Arrays.mismatch(written, versions);
         if (key >= 0) {
@@ -77,7 +80,7 @@ final class Watcher implements Feed.Listener {
         events++;
     }
 
-    /** An arrival counts at the end of its message, because the events of one transaction of etcd share a version. */
+    /** Arrival is timed at the end of a message, because the events of one etcd transaction share a version. */
     @Override
     public synchronized void reached(String cursor) {
         begun.tryComplete(cursor);

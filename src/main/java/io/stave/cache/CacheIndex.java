@@ -10,11 +10,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The heap index of a cache: by recency for eviction, by expiry for cleanup, and by key object for opaque keys. It
- * covers all entries of a cache with a size limit, and otherwise only those with opaque keys. Does no I/O.
+ * The on-heap index of a cache: by recency for eviction, by expiry for cleanup, and by key object for opaque keys. It
+ * covers every entry of a size-limited cache, and otherwise only entries with opaque keys. Does no I/O.
  *
- * <p>A node is added after its write and names that write's version. Deleting a node's entry on condition of that
- * version therefore needs no key lock.
+ * <p>A node is added after its write and records that write's version, so a delete that is conditional on the version
+ * needs no key lock.
  */
 final class CacheIndex {
     private static final int MIN_SHRINK_SIZE = 1024;
@@ -43,7 +43,9 @@ final class CacheIndex {
         }
     }
 
-    /** Adds the most recently used entry. Returns the node of an equal key with another ID, which it replaces. */
+    /**
+     * Adds a node as the most recently used. Returns the node that it displaces, if an equal key had a different ID.
+     */
     synchronized @Nullable Node add(Node node, @Nullable CacheKey opaqueKey) {
         remove(byId.get(ByteBuffer.wrap(node.id)));
         byId.put(ByteBuffer.wrap(node.id), node);

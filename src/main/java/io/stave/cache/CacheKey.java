@@ -3,14 +3,17 @@ package io.stave.cache;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** An immutable form of an application's key, made by {@link CacheKeys}. Two are equal when the originals were. */
+/**
+ * An immutable representation of an application key, created by {@link CacheKeys}. Two instances are equal if the
+ * original keys were.
+ */
 final class CacheKey {
     private final byte[] id;
     private final byte[] serialized;
     private final @Nullable Object copy;
     private final int hash;
 
-    /** The copy is given only for an opaque key, and is not shared with the application. */
+    /** {@code copy} is non-null only for an opaque key, and is never shared with the application. */
     CacheKey(byte[] id, byte[] serialized, @Nullable Object copy) {
         this.id = id;
         this.serialized = serialized;
@@ -23,7 +26,7 @@ final class CacheKey {
         return id;
     }
 
-    /** The bytes to store with the value so that the key can be restored; empty if there is no need. */
+    /** The bytes to store with the value so that the key can be restored. Empty if not needed. */
     byte[] serialized() {
         return serialized;
     }
@@ -33,7 +36,7 @@ final class CacheKey {
         return copy != null;
     }
 
-    /** An equal key without the serialized bytes, to be kept on the heap. */
+    /** Returns an equal key without the serialized bytes, for keeping on the heap. */
     CacheKey stripped() {
         return new CacheKey(id, CacheKeys.NOT_SERIALIZED, copy);
     }
@@ -45,7 +48,7 @@ final class CacheKey {
         } else if (copy == null || that.copy == null) {
             return Arrays.equals(id, that.id);
         }
-        // Both directions, because a Date claims to equal a Timestamp with other nanoseconds.
+        // Check both directions, because a Date can equal a Timestamp that does not equal it.
         return copy.equals(that.copy) && that.copy.equals(copy);
     }
 

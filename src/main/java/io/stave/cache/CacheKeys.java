@@ -73,7 +73,9 @@ final class CacheKeys {
     private final boolean iterable;
     private final Map<String, Class<?>> trusted = new ConcurrentHashMap<>();
 
-    /** The keys of an iterable cache are read back without a key to compare with, so their classes must be allowed. */
+    /**
+     * An iterable cache deserializes keys without first having seen their classes, so those must be explicitly allowed.
+     */
     CacheKeys(Serialization serialization, boolean iterable) {
         this.serialization = serialization;
         this.iterable = iterable;
@@ -117,7 +119,8 @@ final class CacheKeys {
 
     private CacheKey opaque(Object key, Set<Class<?>> parts) {
         Graph graph = serialize(key);
-        // A hash code that is serialized with the key would be outdated after a restart, and hide it from evictions.
+        // A cached hash code that is serialized with the key would be stale after a restart, so evictions would miss
+        // the entry.
         boolean singleRun = graph.classes().stream().anyMatch(SERIALIZES_HASH_CODE::get) && graph.hasIdentityHashes();
         Object copy;
         try {
@@ -152,7 +155,7 @@ final class CacheKeys {
         return "cannot use " + key.getClass().getTypeName() + contents + " as a cache key: " + reason;
     }
 
-    /** Includes the types of its fields, which may be null in this key and set in a stored one. */
+    /** Also trusts the field types, since a field may be null in this key but set in a stored one. */
     private void trust(Class<?> type) {
         Class<?> element = Serialization.elementType(type);
         if (trusted.put(element.getName(), element) == null) {
@@ -167,7 +170,10 @@ final class CacheKeys {
                         .filter(field -> (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0);
     }
 
-    /** The root of the class's hierarchy. Classes whose {@code equals} may go by an interface share one family. */
+    /**
+     * Returns the root of the class hierarchy. All classes whose {@code equals} may be defined by an interface share
+     * one family.
+     */
     private static String familyOf(Class<?> type) {
         Class<?> root = type;
         for (Class<?> next = type; next != null && next != Object.class && next != Record.class; ) {

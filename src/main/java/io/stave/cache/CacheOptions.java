@@ -7,7 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cache keeps, for how long, and in which form. Immutable: each setter returns a changed copy.
+ * The expiry, size limit and serialization settings of a cache. Immutable: each setter returns a modified copy.
  *
  * <pre>{@code
  * CacheOptions.defaults().timeToLive(Duration.ofMinutes(10)).maxBytes(100 << 20).classes("com.shop.*")
@@ -30,77 +30,80 @@ public final class CacheOptions {
         this.codec = codec;
     }
 
-    /** {@return no expiry, no limit, and values of the classes of the JDK alone} */
+    /** {@return the default options: no expiry, no size limit, and only JDK classes allowed} */
     public static CacheOptions defaults() {
         return DEFAULTS;
     }
 
-    /** {@return how long after it was put a value expires, or null for never; default null} */
+    /** {@return the time after a put at which a value expires, or null (the default) for no expiry} */
     public @Nullable Duration timeToLive() {
         return timeToLive;
     }
 
     /**
-     * Has values expire. Where JCache has an {@code ExpiryPolicy}, this is for what that lets live for ever.
+     * Sets the time to live of values. In JCache, it applies only to entries that the {@code ExpiryPolicy} makes
+     * eternal.
      *
-     * @param timeToLive more than zero
+     * @param timeToLive a positive duration
      * @return a copy with this setting
      */
     public CacheOptions timeToLive(Duration timeToLive) {
         if (timeToLive.isZero() || timeToLive.isNegative()) {
-            throw new IllegalArgumentException("a time to live must be more than zero: " + timeToLive);
+            throw new IllegalArgumentException("timeToLive must be positive: " + timeToLive);
         }
         return new CacheOptions(timeToLive, maxBytes, classes, codec);
     }
 
-    /** {@return how many bytes the keys and values of the cache may have together; default no limit} */
+    /** {@return the maximum total size of keys and values in bytes; unlimited by default} */
     public long maxBytes() {
         return maxBytes;
     }
 
     /**
-     * Limits the size of the cache. Beyond it, the least recently used entries are evicted; after a restart, the least
-     * recently written. An entry that alone exceeds the limit is not cached. Each entry takes about 200 bytes of heap
-     * in addition to its key, and opening the cache scans its entries. The limit does not include garbage on disk.
+     * Limits the total size of keys and values. Above the limit, the least recently used entries are evicted. After a
+     * restart, recency is initialized from write order. An entry that exceeds the limit by itself is not cached.
      *
-     * @param maxBytes more than zero
+     * <p>With a limit, each entry takes about 200 bytes of heap plus its key, and opening the cache scans its entries.
+     * Garbage on disk does not count toward the limit.
+     *
+     * @param maxBytes a positive number of bytes
      * @return a copy with this setting
      */
     public CacheOptions maxBytes(long maxBytes) {
         if (maxBytes <= 0) {
-            throw new IllegalArgumentException("a cache of " + maxBytes + " bytes holds nothing");
+            throw new IllegalArgumentException("maxBytes must be positive: " + maxBytes);
         }
         return new CacheOptions(timeToLive, maxBytes, classes, codec);
     }
 
-    /** {@return which classes are read besides those of the JDK; default none} */
+    /** {@return the patterns for classes that may be deserialized in addition to the JDK's; empty by default} */
     public String classes() {
         return classes;
     }
 
     /**
-     * Allows classes of the application. Values use Java serialization, which can run code planted in the store's files
-     * or in a backup. By default, only the JDK's data classes are therefore allowed: strings, numbers, dates,
+     * Allows application classes in the cache. Values use Java serialization, which can run code planted in the store's
+     * files or in a backup. By default, only the JDK's data classes are therefore allowed: strings, numbers, dates,
      * collections and the like. Putting anything else throws {@link IllegalArgumentException}.
      *
-     * @param classes patterns of {@link java.io.ObjectInputFilter.Config#createFilter}, separated by semicolons or
-     *     commas: {@code com.shop.Price} for a class, {@code com.shop.*} for a package, {@code com.shop.**} to include
-     *     its subpackages, and a leading {@code !} to reject. The first match decides
+     * @param classes {@link java.io.ObjectInputFilter.Config#createFilter} patterns, separated by semicolons or commas:
+     *     {@code com.shop.Price} for a class, {@code com.shop.*} for a package, {@code com.shop.**} to include its
+     *     subpackages, and a leading {@code !} to reject. The first match wins
      * @return a copy with this setting
      */
     public CacheOptions classes(String classes) {
         return new CacheOptions(timeToLive, maxBytes, Objects.requireNonNull(classes, "classes"), codec);
     }
 
-    /** {@return what turns values into bytes, or null for Java's serialization; default null} */
+    /** {@return the codec for values, or null (the default) for Java serialization} */
     public @Nullable Codec<Object> codec() {
         return codec;
     }
 
     /**
-     * Keeps values in another form than Java's, such as JSON.
+     * Sets a codec to use for values instead of Java serialization, for example JSON.
      *
-     * @param codec is never given null, which the cache keeps by itself
+     * @param codec the codec; it is never passed null, which the cache encodes itself
      * @return a copy with this setting
      * @see Stave#typed
      */

@@ -29,11 +29,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of one cache in a key space, with size limit and expiry. An entry that is damaged or cannot be decoded is
- * a miss, and is removed.
+ * The storage of one cache: a key space with a size limit and expiry. An entry that is corrupt or cannot be decoded is
+ * treated as a miss and removed.
  *
- * <p>Writers hold the {@linkplain #locks lock of their key}, then the read side of {@code clearing}. Reads, eviction
- * and cleanup take neither, and delete only the version that they saw.
+ * <p>Writers take their {@linkplain #locks key's lock}, then the read lock of {@code clearing}. Reads, eviction and
+ * cleanup take neither, and delete only the version that they saw.
  */
 final class CacheSpace {
 
@@ -46,7 +46,9 @@ final class CacheSpace {
     /** A deadline is not moved by less than this, or than 1/64 of the duration if that is smaller. */
     private static final long DEADLINE_TOLERANCE_MILLIS = 1000;
 
-    /** The store may have its own clock, so it is asked about expiry every so many operations in any case. */
+    /**
+     * The store may use a custom clock, so expiry is also checked against the store once every this many operations.
+     */
     private static final int EXPIRY_PROBE_INTERVAL = 64;
 
     final KeyLocks locks = new KeyLocks();
@@ -139,7 +141,7 @@ final class CacheSpace {
                     Node node = new Node(id, entry.version(), entry.length(), entry.expiry());
                     discard(index.restore(node, keys.restore(entry)));
                 } catch (UnreadableException e) {
-                    discard(entry); // no eviction could find it
+                    discard(entry); // an eviction could never find it
                 }
             }
         });
@@ -209,7 +211,7 @@ final class CacheSpace {
                 return new Hit(value, entry);
             }
         } catch (UnreadableException e) {
-            // Left by another version of the application, like a value of the wrong type.
+            // Written by another version of the application. Treat it like a value of the wrong type.
         }
         discard(entry);
         return null;
@@ -266,7 +268,7 @@ final class CacheSpace {
         return serialization.encode(value);
     }
 
-    /** Keeps the loads in flight from storing their values. */
+    /** Prevents in-flight loads from storing their values. */
     void cancelLoads() {
         clearing.writeLock().lock();
         try {
@@ -285,8 +287,9 @@ final class CacheSpace {
     }
 
     /**
-     * Stores a value; the caller holds the key's lock. If the value does not fit into the cache or on the disk, the
-     * previous one is removed instead. Returns false, and does nothing, if the cache was cleared since the generation.
+     * Stores a value. The caller must hold the key's lock. If the value does not fit in the cache or on disk, the
+     * previous one is removed instead. Does nothing and returns false if the cache was cleared after generation
+     * {@code loadedIn}.
      */
     boolean put(CacheKey key, byte[] value, Lifetime lifetime, long loadedIn) {
         byte[] record = StoredEntry.encode(key.serialized(), value, lifetime.deadline());
@@ -309,7 +312,7 @@ final class CacheSpace {
         } catch (StoreFullException e) {
             boolean unused = remove(key);
         } catch (IllegalArgumentException e) {
-            boolean unused = remove(key); // the store refused the value, and the previous one is outdated
+            boolean unused = remove(key); // the store rejected the value, and the previous one is stale
             throw e;
         } finally {
             clearing.readLock().unlock();
@@ -377,7 +380,7 @@ final class CacheSpace {
         }
     }
 
-    /** Frees the heap of expired entries. The store frees their disk space by itself. */
+    /** Drops expired entries from the index. The store reclaims their disk space by itself. */
     private void dropExpired(boolean force) {
         Node next = index.nextToExpire();
         if (next != null

@@ -36,7 +36,7 @@ import javax.cache.processor.EntryProcessorException;
 import javax.cache.processor.EntryProcessorResult;
 import org.jspecify.annotations.Nullable;
 
-/** One cache of a {@link JCacheManager}. Every change to a key is made under that key's lock. */
+/** A JSR 107 cache, managed by a {@link JCacheManager}. Every change to a key is made under that key's lock. */
 final class JCache<K, V> implements Cache<K, V> {
     private static final int MAX_LOADER_THREADS = 4;
 
@@ -69,7 +69,7 @@ final class JCache<K, V> implements Cache<K, V> {
         enableManagement(configuration.isManagementEnabled());
     }
 
-    /** Loaders block, so they stay off the common pool. Idle threads end by themselves. */
+    /** Loaders block, so they do not run on the common pool. Idle threads time out. */
     private static ThreadPoolExecutor newLoaderThreads() {
         ThreadPoolExecutor threads = new ThreadPoolExecutor(
                 MAX_LOADER_THREADS, MAX_LOADER_THREADS, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
@@ -84,15 +84,15 @@ final class JCache<K, V> implements Cache<K, V> {
     void enableStatistics(boolean enabled) {
         MutableConfiguration<K, V> unused = configuration.setStatisticsEnabled(enabled);
         statistics.enabled = enabled;
-        beans.showStatistics(enabled);
+        beans.setStatisticsEnabled(enabled);
     }
 
     void enableManagement(boolean enabled) {
         MutableConfiguration<K, V> unused = configuration.setManagementEnabled(enabled);
-        beans.showConfiguration(enabled);
+        beans.setConfigurationEnabled(enabled);
     }
 
-    // ---- what all methods are made of
+    // ---- shared helpers
 
     private void ensureOpen() {
         if (closed) {
@@ -100,27 +100,27 @@ final class JCache<K, V> implements Cache<K, V> {
         }
     }
 
-    private CacheKey stored(K key) {
+    private CacheKey toCacheKey(K key) {
         ensureOpen();
-        return entries.stored(key);
+        return entries.toCacheKey(key);
     }
 
-    private byte[] encoded(V value) {
+    private byte[] encode(V value) {
         ensureOpen();
-        return entries.encoded(value);
+        return entries.encode(value);
     }
 
-    /** What to put in the place of what was found, or nothing. */
+    /** Stores a value if the key's presence matches the flags. Returns the previous value, or null. */
     private @Nullable V exchange(K key, V next, boolean ifAbsent, boolean ifPresent) {
-        CacheKey stored = stored(key);
-        byte[] encoded = entries.encodedOrDiscard(next, ifPresent ? List.of(stored) : List.of());
+        CacheKey stored = toCacheKey(key);
+        byte[] encoded = entries.encodeOrDiscard(next, ifPresent ? List.of(stored) : List.of());
         long begun = System.nanoTime();
         return space.locks.locked(stored, () -> {
             V found = entries.find(stored);
             (found == null ? statistics.misses : statistics.hits).add(begun);
             if (found == null ? ifAbsent : ifPresent) {
                 entries.write(key, next);
-                if (entries.keep(key, stored, next, encoded)) {
+                if (entries.store(key, stored, next, encoded)) {
                     statistics.puts.add(begun);
                 }
             }
@@ -128,9 +128,9 @@ final class JCache<K, V> implements Cache<K, V> {
         });
     }
 
-    /** Does something if a value is the expected one. */
+    /** Runs {@code work} under the key's lock if the current value equals {@code expected}. */
     private boolean ifEqual(K key, V expected, Consumer<CacheKey> work) {
-        CacheKey stored = stored(key);
+        CacheKey stored = toCacheKey(key);
         Object unused = JCacheEntries.checked(configuration.getValueType(), expected, "value");
         long begun = System.nanoTime();
         return space.locks.locked(stored, () -> {
@@ -141,17 +141,17 @@ final class JCache<K, V> implements Cache<K, V> {
             if (equal) {
                 work.accept(stored);
             } else if (hit != null) {
-                entries.accessed(stored, hit);
+                entries.onAccess(stored, hit);
             }
             return equal;
         });
     }
 
-    // ---- one key
+    // ---- single-key operations
 
     @Override
     public @Nullable V get(K key) {
-        CacheKey stored = stored(key);
+        CacheKey stored = toCacheKey(key);
         V found = read(stored);
         return found == null && configuration.isReadThrough() ? entries.load(key, stored) : found;
     }
@@ -160,7 +160,7 @@ final class JCache<K, V> implements Cache<K, V> {
         long begun = System.nanoTime();
         Hit hit = entries.lookup(stored);
         if (hit != null) {
-            entries.accessed(stored, hit);
+            entries.onAccess(stored, hit);
         }
         (hit == null ? statistics.misses : statistics.hits).add(begun);
         return entries.valueOf(hit);
@@ -168,17 +168,17 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public boolean containsKey(K key) {
-        return entries.contains(stored(key));
+        return entries.contains(toCacheKey(key));
     }
 
     @Override
     public void put(K key, V value) {
-        CacheKey stored = stored(key);
-        byte[] encoded = entries.encodedOrDiscard(value, List.of(stored));
+        CacheKey stored = toCacheKey(key);
+        byte[] encoded = entries.encodeOrDiscard(value, List.of(stored));
         long begun = System.nanoTime();
         boolean unused = space.locks.locked(stored, () -> {
             entries.write(key, value);
-            boolean kept = entries.keep(key, stored, value, encoded);
+            boolean kept = entries.store(key, stored, value, encoded);
             if (kept) {
                 statistics.puts.add(begun);
             }
@@ -208,11 +208,11 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public boolean replace(K key, V oldValue, V newValue) {
-        byte[] encoded = encoded(newValue);
+        byte[] encoded = encode(newValue);
         long begun = System.nanoTime();
         return ifEqual(key, oldValue, stored -> {
             entries.write(key, newValue);
-            if (entries.keep(key, stored, newValue, encoded)) {
+            if (entries.store(key, stored, newValue, encoded)) {
                 statistics.puts.add(begun);
             }
         });
@@ -220,7 +220,7 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public boolean remove(K key) {
-        CacheKey stored = stored(key);
+        CacheKey stored = toCacheKey(key);
         long begun = System.nanoTime();
         return space.locks.locked(stored, () -> {
             entries.writeDelete(key);
@@ -239,7 +239,7 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public @Nullable V getAndRemove(K key) {
-        CacheKey stored = stored(key);
+        CacheKey stored = toCacheKey(key);
         long begun = System.nanoTime();
         return space.locks.locked(stored, () -> {
             V found = entries.find(stored);
@@ -252,7 +252,7 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public <T> @Nullable T invoke(K key, EntryProcessor<K, V, T> processor, Object... arguments) {
-        CacheKey stored = stored(key);
+        CacheKey stored = toCacheKey(key);
         Objects.requireNonNull(processor, "processor");
         long begun = System.nanoTime();
         return space.locks.locked(stored, () -> {
@@ -278,12 +278,12 @@ final class JCache<K, V> implements Cache<K, V> {
         });
     }
 
-    // ---- many keys
+    // ---- bulk operations
 
-    private Map<K, CacheKey> stored(Collection<? extends K> keys) {
+    private Map<K, CacheKey> toCacheKey(Collection<? extends K> keys) {
         ensureOpen();
         Map<K, CacheKey> stored = new LinkedHashMap<>();
-        keys.forEach(key -> stored.put(key, stored(key)));
+        keys.forEach(key -> stored.put(key, toCacheKey(key)));
         return stored;
     }
 
@@ -291,7 +291,7 @@ final class JCache<K, V> implements Cache<K, V> {
     public Map<K, V> getAll(Set<? extends K> keys) {
         Map<K, V> found = new HashMap<>();
         Map<K, CacheKey> missed = new LinkedHashMap<>();
-        stored(keys).forEach((key, stored) -> {
+        toCacheKey(keys).forEach((key, stored) -> {
             V value = read(stored);
             if (value == null) {
                 missed.put(key, stored);
@@ -308,16 +308,16 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public void putAll(Map<? extends K, ? extends V> map) {
         ensureOpen();
-        Map<K, CacheKey> stored = stored(map.keySet());
+        Map<K, CacheKey> stored = toCacheKey(map.keySet());
         Map<K, byte[]> encoded = new HashMap<>();
-        map.forEach((key, value) -> encoded.put(key, entries.encodedOrDiscard(value, stored.values())));
+        map.forEach((key, value) -> encoded.put(key, entries.encodeOrDiscard(value, stored.values())));
         long begun = System.nanoTime();
         space.locks.locked(stored.values(), () -> {
             List<Entry<? extends K, ? extends V>> pairs = new ArrayList<>();
             map.forEach((key, value) -> pairs.add(new JCacheEntries.Pair<>(key, value)));
-            entries.each(stored, pairs, Entry::getKey, CacheWriter::writeAll, key -> {
+            entries.writeThroughAll(stored, pairs, Entry::getKey, CacheWriter::writeAll, key -> {
                 V value = Objects.requireNonNull(map.get(key));
-                if (entries.keep(
+                if (entries.store(
                         key,
                         Objects.requireNonNull(stored.get(key)),
                         value,
@@ -330,11 +330,11 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public void removeAll(Set<? extends K> keys) {
-        Map<K, CacheKey> stored = stored(keys);
+        Map<K, CacheKey> stored = toCacheKey(keys);
         long begun = System.nanoTime();
         space.locks.locked(
                 stored.values(),
-                () -> entries.each(
+                () -> entries.writeThroughAll(
                         stored, new ArrayList<>(stored.keySet()), key -> key, CacheWriter::deleteAll, key -> {
                             boolean unused = entries.drop(key, Objects.requireNonNull(stored.get(key)), begun);
                         }));
@@ -365,7 +365,7 @@ final class JCache<K, V> implements Cache<K, V> {
 
     @Override
     public void loadAll(Set<? extends K> keys, boolean replace, @Nullable CompletionListener listener) {
-        Map<K, CacheKey> stored = stored(keys);
+        Map<K, CacheKey> stored = toCacheKey(keys);
         CacheLoader<K, V> source = entries.loader;
         CompletableFuture<Void> loaded = source == null
                 ? CompletableFuture.completedFuture(null)
@@ -385,7 +385,7 @@ final class JCache<K, V> implements Cache<K, V> {
             Set<? extends K> keys, EntryProcessor<K, V, T> processor, Object... arguments) {
         Objects.requireNonNull(processor, "processor");
         Map<K, EntryProcessorResult<T>> results = new HashMap<>();
-        for (K key : stored(keys).keySet()) {
+        for (K key : toCacheKey(keys).keySet()) {
             try {
                 T result = invoke(key, processor, arguments);
                 if (result != null) {
@@ -403,10 +403,10 @@ final class JCache<K, V> implements Cache<K, V> {
     @Override
     public Iterator<Entry<K, V>> iterator() {
         ensureOpen();
-        return new Walk(space.ids());
+        return new EntryIterator(space.ids());
     }
 
-    // ---- the cache
+    // ---- configuration and lifecycle
 
     @Override
     public void registerCacheEntryListener(CacheEntryListenerConfiguration<K, V> listener) {
@@ -431,7 +431,7 @@ final class JCache<K, V> implements Cache<K, V> {
         if (type.isInstance(whole)) {
             return type.cast(whole);
         }
-        throw new IllegalArgumentException("this is no " + type.getName());
+        throw new IllegalArgumentException("cannot unwrap to " + type.getName());
     }
 
     @Override
@@ -459,14 +459,14 @@ final class JCache<K, V> implements Cache<K, V> {
         if (!closed) {
             closed = true;
             manager.closed(this);
-            beans.showStatistics(false);
-            beans.showConfiguration(false);
+            beans.setStatisticsEnabled(false);
+            beans.setConfigurationEnabled(false);
             listeners.close();
             entries.close();
         }
     }
 
-    /** Closes what the application has given, where that can be closed. */
+    /** Closes those of the application-supplied objects that are {@link Closeable}. */
     static void closeAll(@Nullable Object... given) {
         for (Object each : given) {
             if (each instanceof Closeable closeable) {
@@ -479,15 +479,15 @@ final class JCache<K, V> implements Cache<K, V> {
         }
     }
 
-    /** An iterator cannot be closed, and need not be: the cursor holds only memory. */
-    private final class Walk implements Iterator<Entry<K, V>> {
+    /** An iterator cannot be closed, which is safe because the cursor holds only memory. */
+    private final class EntryIterator implements Iterator<Entry<K, V>> {
         private final Range.Cursor<byte[]> ids;
         private @Nullable Found<K> next;
         private @Nullable Entry<K, V> last;
 
         private record Found<K>(K key, CacheKey stored, Hit hit) {}
 
-        Walk(Range.Cursor<byte[]> ids) {
+        EntryIterator(Range.Cursor<byte[]> ids) {
             this.ids = ids;
         }
 
@@ -498,7 +498,7 @@ final class JCache<K, V> implements Cache<K, V> {
                 if (key == null) {
                     return false;
                 }
-                CacheKey stored = entries.stored(key);
+                CacheKey stored = entries.toCacheKey(key);
                 Hit hit = entries.lookup(stored);
                 next = hit == null ? null : new Found<>(key, stored, hit);
             }
@@ -513,7 +513,7 @@ final class JCache<K, V> implements Cache<K, V> {
                 throw new NoSuchElementException();
             }
             Found<K> found = Objects.requireNonNull(next);
-            entries.accessed(found.stored(), found.hit());
+            entries.onAccess(found.stored(), found.hit());
             statistics.hits.add(begun);
             next = null;
             last = new JCacheEntries.Pair<>(found.key(), Objects.requireNonNull(entries.valueOf(found.hit())));

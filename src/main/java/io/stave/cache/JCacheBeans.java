@@ -9,31 +9,31 @@ import javax.management.JMException;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
 
-/** Shows a cache of JCache to those who manage the JVM, under the names that JCache prescribes. */
+/** Registers a cache's configuration and statistics MXBeans under the names that JSR 107 specifies. */
 final class JCacheBeans {
     private final String names;
     private final CacheMXBean configuration;
     private final JCacheStatistics statistics;
 
     JCacheBeans(URI manager, String cache, CompleteConfiguration<?, ?> configuration, JCacheStatistics statistics) {
-        this.names = ",CacheManager=" + safe(manager.toString()) + ",Cache=" + safe(cache);
+        this.names = ",CacheManager=" + sanitize(manager.toString()) + ",Cache=" + sanitize(cache);
         this.configuration = new ShownConfiguration(configuration);
         this.statistics = statistics;
     }
 
-    private static String safe(String name) {
+    private static String sanitize(String name) {
         return name.replaceAll("[,:=\n]", ".");
     }
 
-    void showConfiguration(boolean shown) {
-        show("CacheConfiguration", configuration, shown);
+    void setConfigurationEnabled(boolean shown) {
+        setRegistered("CacheConfiguration", configuration, shown);
     }
 
-    void showStatistics(boolean shown) {
-        show("CacheStatistics", statistics, shown);
+    void setStatisticsEnabled(boolean shown) {
+        setRegistered("CacheStatistics", statistics, shown);
     }
 
-    private void show(String type, Object bean, boolean shown) {
+    private void setRegistered(String type, Object bean, boolean shown) {
         MBeanServer server = ManagementFactory.getPlatformMBeanServer();
         try {
             ObjectName name = new ObjectName("javax.cache:type=" + type + names);
@@ -43,7 +43,7 @@ final class JCacheBeans {
                 server.unregisterMBean(name);
             }
         } catch (JMException e) {
-            throw new CacheException("the cache cannot be shown to JMX: " + e, e);
+            throw new CacheException("cannot update the cache's JMX registration: " + e, e);
         }
     }
 

@@ -30,7 +30,7 @@ import javax.cache.integration.CacheWriter;
 import javax.cache.integration.CacheWriterException;
 import org.jspecify.annotations.Nullable;
 
-/** The steps that {@link JCache} operations consist of, including expiry, loader, writer and listeners. */
+/** The building blocks of {@link JCache} operations: expiry, read-through, write-through and listener notification. */
 final class JCacheEntries<K, V> {
     private final CacheSpace space;
     private final java.time.@Nullable Duration timeToLive;
@@ -39,13 +39,13 @@ final class JCacheEntries<K, V> {
     private final JCacheStatistics statistics;
     private final CompleteConfiguration<K, V> configuration;
 
-    /** The running calls of {@link #preload}, oldest first. */
+    /** The {@link #preload} calls in progress, oldest first. */
     private final List<Preload> preloads = new CopyOnWriteArrayList<>();
 
     final @Nullable CacheLoader<K, V> loader;
     final @Nullable CacheWriter<K, V> writer;
 
-    @SuppressWarnings("unchecked") // a writer of more than these types writes these
+    @SuppressWarnings("unchecked") // a writer of supertypes also accepts K and V
     JCacheEntries(
             CacheSpace space,
             CacheOptions options,
@@ -72,16 +72,16 @@ final class JCacheEntries<K, V> {
         JCache.closeAll(loader, writer, expiry);
     }
 
-    CacheKey stored(K key) {
+    CacheKey toCacheKey(K key) {
         return space.key(checked(configuration.getKeyType(), key, "key"));
     }
 
-    byte[] encoded(V value) {
+    byte[] encode(V value) {
         return space.encode(checked(configuration.getValueType(), value, "value"));
     }
 
     /** Encodes a value for a put. If that fails, removes the values that the put would have replaced. */
-    byte[] encodedOrDiscard(V value, Collection<CacheKey> replaced) {
+    byte[] encodeOrDiscard(V value, Collection<CacheKey> replaced) {
         Object checked = checked(configuration.getValueType(), value, "value");
         try {
             return space.encode(checked);
@@ -102,7 +102,7 @@ final class JCacheEntries<K, V> {
 
     static Object checked(Class<?> type, @Nullable Object given, String what) {
         if (!type.isInstance(Objects.requireNonNull(given, what))) {
-            throw new ClassCastException("a " + what + " is a " + type.getName() + ", this one a "
+            throw new ClassCastException("expected a " + what + " of type " + type.getName() + ", got "
                     + given.getClass().getName());
         }
         return given;
@@ -156,7 +156,7 @@ final class JCacheEntries<K, V> {
     }
 
     /** Applies the policy's access expiry to an entry that was read. */
-    void accessed(CacheKey stored, Hit hit) {
+    void onAccess(CacheKey stored, Hit hit) {
         Duration duration;
         try {
             duration = expiry.getExpiryForAccess();
@@ -171,15 +171,16 @@ final class JCacheEntries<K, V> {
     }
 
     /**
-     * Stores a value, and returns false if it expired at once. The caller holds the key's lock, as for what follows.
+     * Stores a value, and returns false if it expired immediately. The caller must hold the key's lock, as for the
+     * other mutators.
      */
-    boolean keep(K key, CacheKey stored, V value, byte[] encoded) {
+    boolean store(K key, CacheKey stored, V value, byte[] encoded) {
         outdatePreloads(stored);
-        return keep(key, stored, value, encoded, CacheSpace.ANY_GENERATION);
+        return store(key, stored, value, encoded, CacheSpace.ANY_GENERATION);
     }
 
-    /** As above, but skips a value that was loaded before the last clear. */
-    boolean keep(K key, CacheKey stored, V value, byte[] encoded, long generation) {
+    /** Stores a value, unless it was loaded before the last clear. */
+    boolean store(K key, CacheKey stored, V value, byte[] encoded, long generation) {
         V before = listeners.isEmpty() ? null : find(stored);
         StoredEntry previous = space.find(stored, false);
         Lifetime lifetime = lifetime(previous);
@@ -188,7 +189,7 @@ final class JCacheEntries<K, V> {
             return false;
         }
         if (space.put(stored, encoded, lifetime, generation) && !listeners.isEmpty()) {
-            listeners.tell(previous != null ? EventType.UPDATED : EventType.CREATED, key, value, before);
+            listeners.dispatch(previous != null ? EventType.UPDATED : EventType.CREATED, key, value, before);
         }
         return true;
     }
@@ -201,7 +202,7 @@ final class JCacheEntries<K, V> {
         if (existed) {
             statistics.removals.add(begun);
             if (before != null) {
-                listeners.tell(EventType.REMOVED, key, before, before);
+                listeners.dispatch(EventType.REMOVED, key, before, before);
             }
         }
         return existed;
@@ -225,7 +226,7 @@ final class JCacheEntries<K, V> {
         } catch (CacheWriterException e) {
             throw e;
         } catch (RuntimeException e) {
-            throw new CacheWriterException("the writer of the cache has failed: " + e, e);
+            throw new CacheWriterException("the cache writer failed: " + e, e);
         }
     }
 
@@ -235,11 +236,11 @@ final class JCacheEntries<K, V> {
         } catch (CacheLoaderException e) {
             throw e;
         } catch (RuntimeException e) {
-            throw new CacheLoaderException("the loader of the cache has failed: " + e, e);
+            throw new CacheLoaderException("the cache loader failed: " + e, e);
         }
     }
 
-    /** Loads a key that was missed, unless another thread has done so meanwhile. */
+    /** Loads a key after a miss, unless another thread has already done so. */
     @Nullable
     V load(K key, CacheKey stored) {
         CacheLoader<K, V> source = loader;
@@ -252,11 +253,11 @@ final class JCacheEntries<K, V> {
                     }
                     long generation = space.generation();
                     V loaded = loading(() -> source.load(key));
-                    return loaded != null && keep(key, stored, loaded, encoded(loaded), generation) ? loaded : null;
+                    return loaded != null && store(key, stored, loaded, encode(loaded), generation) ? loaded : null;
                 });
     }
 
-    /** Loads the keys that were missed with one call of the loader. */
+    /** Loads the missed keys with a single loader call. */
     Map<K, V> load(Map<K, CacheKey> missed) {
         Map<K, V> found = new HashMap<>();
         CacheLoader<K, V> source = loader;
@@ -277,7 +278,7 @@ final class JCacheEntries<K, V> {
             Map<K, V> loaded = loadAll(source, absent);
             missed.forEach((key, stored) -> {
                 V value = found.containsKey(key) ? null : loaded.get(key);
-                if (value != null && keep(key, stored, value, encoded(value), generation)) {
+                if (value != null && store(key, stored, value, encode(value), generation)) {
                     found.put(key, value);
                 }
             });
@@ -296,13 +297,13 @@ final class JCacheEntries<K, V> {
         try {
             loadAll(source, keys.keySet()).forEach((key, value) -> {
                 if (value != null) {
-                    CacheKey stored = stored(key);
-                    byte[] encoded = encoded(value);
+                    CacheKey stored = toCacheKey(key);
+                    byte[] encoded = encode(value);
                     boolean unused = space.locks.locked(
                             stored,
                             () -> (replace || !contains(stored))
                                     && own.claim(stored)
-                                    && keep(key, stored, value, encoded, generation));
+                                    && store(key, stored, value, encoded, generation));
                 }
             });
         } finally {
@@ -327,22 +328,22 @@ final class JCacheEntries<K, V> {
         return keys.isEmpty() ? Map.of() : loading(() -> Objects.requireNonNullElse(source.loadAll(keys), Map.of()));
     }
 
-    /** Applies what an entry processor did to the entry that it was given in the stated generation. */
+    /** Applies an entry processor's change. {@code generation} is the one in which the entry was read. */
     void apply(JCacheEntry<K, V> entry, CacheKey stored, @Nullable Hit hit, long generation, long begun) {
         K key = entry.getKey();
         V value = entry.value();
         switch (entry.change()) {
             case NONE -> {}
-            case READ -> accessed(stored, Objects.requireNonNull(hit));
+            case READ -> onAccess(stored, Objects.requireNonNull(hit));
             case LOADED -> {
                 V loaded = Objects.requireNonNull(value);
-                boolean unused = keep(key, stored, loaded, encoded(loaded), generation);
+                boolean unused = store(key, stored, loaded, encode(loaded), generation);
             }
             case SET -> {
                 V next = Objects.requireNonNull(value);
-                byte[] encoded = encodedOrDiscard(next, List.of(stored));
+                byte[] encoded = encodeOrDiscard(next, List.of(stored));
                 write(key, next);
-                if (keep(key, stored, next, encoded)) {
+                if (store(key, stored, next, encoded)) {
                     statistics.puts.add(begun);
                 }
             }
@@ -353,8 +354,11 @@ final class JCacheEntries<K, V> {
         }
     }
 
-    /** Has the writer do what is pending, then the cache what the writer has done: it takes that out of its list. */
-    <T> void each(
+    /**
+     * Passes {@code pending} to the writer, then runs {@code work} for each key that was written. On a partial failure,
+     * the writer leaves the unwritten items in the list.
+     */
+    <T> void writeThroughAll(
             Map<K, CacheKey> stored,
             List<T> pending,
             Function<? super T, ? extends K> keyOf,

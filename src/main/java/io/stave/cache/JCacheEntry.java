@@ -5,10 +5,10 @@ import java.util.function.UnaryOperator;
 import javax.cache.processor.MutableEntry;
 import org.jspecify.annotations.Nullable;
 
-/** What an entry processor sees of a key, and what it has done to it. */
+/** The mutable entry passed to an entry processor, which records the change to apply. */
 final class JCacheEntry<K, V> implements MutableEntry<K, V> {
 
-    /** What becomes of the key. */
+    /** What the processor did to the entry. */
     enum Change {
         NONE,
         READ,
@@ -18,7 +18,7 @@ final class JCacheEntry<K, V> implements MutableEntry<K, V> {
     }
 
     private final K key;
-    private final boolean there;
+    private final boolean existed;
     private final UnaryOperator<@Nullable V> load;
     private @Nullable V value;
     private Change change = Change.NONE;
@@ -26,7 +26,7 @@ final class JCacheEntry<K, V> implements MutableEntry<K, V> {
     JCacheEntry(K key, @Nullable V value, UnaryOperator<@Nullable V> load) {
         this.key = key;
         this.value = value;
-        this.there = value != null;
+        this.existed = value != null;
         this.load = load;
     }
 
@@ -70,8 +70,8 @@ final class JCacheEntry<K, V> implements MutableEntry<K, V> {
 
     @Override
     public void remove() {
-        // What was made here alone leaves no trace.
-        change = !there && (change == Change.SET || change == Change.LOADED) ? Change.NONE : Change.REMOVED;
+        // Removing an entry that this processor created is a no-op.
+        change = !existed && (change == Change.SET || change == Change.LOADED) ? Change.NONE : Change.REMOVED;
         value = null;
     }
 
@@ -80,6 +80,6 @@ final class JCacheEntry<K, V> implements MutableEntry<K, V> {
         if (type.isInstance(this)) {
             return type.cast(this);
         }
-        throw new IllegalArgumentException("this entry is no " + type.getName());
+        throw new IllegalArgumentException("cannot unwrap this entry to " + type.getName());
     }
 }

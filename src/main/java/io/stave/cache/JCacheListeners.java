@@ -16,7 +16,7 @@ import javax.cache.event.CacheEntryUpdatedListener;
 import javax.cache.event.EventType;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the listeners of a cache what has changed, each on the thread that made the change. */
+/** Dispatches entry events to a cache's listeners, on the thread that made the change. */
 final class JCacheListeners<K, V> implements AutoCloseable {
     private final Cache<K, V> cache;
     private final Map<CacheEntryListenerConfiguration<K, V>, Listener<K, V>> listeners = new ConcurrentHashMap<>();
@@ -38,7 +38,7 @@ final class JCacheListeners<K, V> implements AutoCloseable {
         Listener<K, V> listener = new Listener<>(
                 configuration.getCacheEntryListenerFactory().create(), filter == null ? null : filter.create());
         if (listeners.putIfAbsent(configuration, listener) != null) {
-            throw new IllegalArgumentException("this listener is registered already");
+            throw new IllegalArgumentException("this listener is already registered");
         }
     }
 
@@ -46,9 +46,9 @@ final class JCacheListeners<K, V> implements AutoCloseable {
         Listener<K, V> unused = listeners.remove(configuration);
     }
 
-    /** Tells of a change; of what was removed, the value is the one before. */
+    /** Dispatches an event. For a removal, {@code value} is the old value. */
     @SuppressWarnings("unchecked")
-    void tell(EventType type, K key, V value, @Nullable V before) {
+    void dispatch(EventType type, K key, V value, @Nullable V before) {
         for (Listener<K, V> each : listeners.values()) {
             Event<K, V> event = new Event<>(cache, type, key, value, before);
             try {
@@ -68,7 +68,7 @@ final class JCacheListeners<K, V> implements AutoCloseable {
             } catch (CacheEntryListenerException e) {
                 throw e;
             } catch (RuntimeException e) {
-                throw new CacheEntryListenerException("a listener has failed: " + e, e);
+                throw new CacheEntryListenerException("a cache listener failed: " + e, e);
             }
         }
     }
@@ -118,7 +118,7 @@ final class JCacheListeners<K, V> implements AutoCloseable {
             if (type.isInstance(this)) {
                 return type.cast(this);
             }
-            throw new IllegalArgumentException("this event is no " + type.getName());
+            throw new IllegalArgumentException("cannot unwrap this event to " + type.getName());
         }
     }
 }

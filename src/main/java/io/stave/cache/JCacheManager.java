@@ -20,7 +20,7 @@ import javax.cache.configuration.MutableConfiguration;
 import javax.cache.spi.CachingProvider;
 import org.jspecify.annotations.Nullable;
 
-/** The caches in one store, which is open from the first one on. */
+/** The JSR 107 manager for the caches in one store. The store is opened when the first cache is created. */
 final class JCacheManager implements CacheManager {
     private final JCacheProvider provider;
     private final URI uri;
@@ -41,7 +41,7 @@ final class JCacheManager implements CacheManager {
 
     private void ensureOpen() {
         if (closed) {
-            throw new IllegalStateException("this manager of caches is closed");
+            throw new IllegalStateException("this cache manager is closed");
         }
     }
 
@@ -51,10 +51,10 @@ final class JCacheManager implements CacheManager {
         Objects.requireNonNull(name, "name");
         MutableConfiguration<K, V> copy = copy(Objects.requireNonNull(configuration, "configuration"));
         if (!copy.isStoreByValue()) {
-            throw new UnsupportedOperationException("a cache in a store keeps values, not references");
+            throw new UnsupportedOperationException("store-by-reference is not supported");
         }
         if (caches.containsKey(name)) {
-            throw new CacheException("there is a cache " + name + " already");
+            throw new CacheException("the cache " + name + " already exists");
         }
         CacheOptions options = options(name);
         options = options.classes(String.join(
@@ -73,7 +73,7 @@ final class JCacheManager implements CacheManager {
             try {
                 store = Stave.open(uri.getScheme() == null ? Path.of(uri.getPath()) : Path.of(uri));
             } catch (RuntimeException e) {
-                throw new CacheException("cannot open the store of the caches in " + uri + ": " + e.getMessage(), e);
+                throw new CacheException("cannot open the cache store at " + uri + ": " + e.getMessage(), e);
             }
         }
         return store;
@@ -97,12 +97,14 @@ final class JCacheManager implements CacheManager {
         } catch (NumberFormatException | DateTimeParseException e) {
             throw new IllegalArgumentException(
                     "the cache '" + cache + "' has maxBytes '" + maxBytes + "' and timeToLive '" + timeToLive
-                            + "'; write them as 1000000 and PT10M",
+                            + "'; expected values such as 1000000 and PT10M",
                     e);
         }
     }
 
-    /** The first of: the manager's property for the cache, for all caches, and the same two as system properties. */
+    /**
+     * Looks up a setting: the manager's per-cache property, then its default, then the same two as system properties.
+     */
     private String property(String cache, String name) {
         return property(properties, cache + "." + name)
                 .or(() -> property(properties, name))
@@ -155,7 +157,7 @@ final class JCacheManager implements CacheManager {
             cache.clear();
             cache.close();
         } else {
-            CacheSpace.destroy(store(), name); // an earlier run, or a cache that was closed, may have left entries
+            CacheSpace.destroy(store(), name); // a closed cache or an earlier run may have left entries
         }
     }
 
@@ -226,6 +228,6 @@ final class JCacheManager implements CacheManager {
         if (type.isInstance(this)) {
             return type.cast(this);
         }
-        throw new IllegalArgumentException("this manager of caches is no " + type.getName());
+        throw new IllegalArgumentException("cannot unwrap this cache manager to " + type.getName());
     }
 }

@@ -11,34 +11,36 @@ import javax.cache.spi.CachingProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The caches of JCache (JSR 107) in stores. It is found by its name alone, so that it never takes the place of the
- * provider of an application that only embeds Stave:
+ * A JCache (JSR 107) provider backed by Stave. It must be requested by class name, so that embedding Stave never
+ * displaces an application's default provider:
  *
  * <pre>{@code
  * CachingProvider provider = Caching.getCachingProvider("io.stave.cache.JCacheProvider");
  * CacheManager caches = provider.getCacheManager(Path.of("cache").toUri(), null, properties);
  * }</pre>
  *
- * <p>The URI names the directory of the store, by default {@code stave-cache} in the working directory. The store is
- * opened for the first cache and closed with the manager; what it holds is there again for the next one, until
- * {@code destroyCache}. These properties correspond to {@link CacheOptions}. They apply to all caches, or to one if
- * prefixed with its name and a dot. A value may be a string or an object such as a {@code Long} or a {@code Duration}.
+ * <p>The URI is the store's directory, by default {@code stave-cache} in the working directory. The store is opened
+ * when the first cache is created, and closed with the manager. Entries persist across managers until
+ * {@code destroyCache}.
+ *
+ * <p>The following properties correspond to {@link CacheOptions}. They apply to all caches, or to one if prefixed with
+ * its name and a dot. A value may be a string or an object such as a {@code Long} or a {@code Duration}.
  *
  * <ul>
  *   <li>{@code timeToLive}, such as {@code PT10M}, for entries that the {@code ExpiryPolicy} makes eternal
  *   <li>{@code maxBytes}
- *   <li>{@code classes}; the key and value types in a cache's configuration are allowed already
+ *   <li>{@code classes}; the key and value types in a cache's configuration are always allowed
  * </ul>
  *
- * <p>Missing properties are taken from system properties with the prefix {@code stave.cache.}. A store has one manager
- * at a time, so managers for different class loaders need different URIs.
+ * <p>Missing properties fall back to system properties with the prefix {@code stave.cache.}. A store can have only one
+ * manager at a time, so managers for different class loaders need different URIs.
  *
- * <p>The {@linkplain io.stave.cache package description} says which keys are supported. Reads that extend an entry's
+ * <p>See the {@linkplain io.stave.cache package description} for the supported keys. Reads that would extend an entry's
  * life by less than a second, and by less than 1/64 of the access expiry, are not recorded.
  *
- * <p>Caches keep values, never references. Each operation on a key is atomic, its loader, writer, entry processor and
- * listeners included: they run while other threads that change the key wait. Listeners are told on the thread that made
- * the change; nobody is told of values that expire or are evicted.
+ * <p>Only store-by-value is supported. Each operation on a key is atomic, including its loader, writer, entry processor
+ * and listeners, which all run while other writers of that key wait. Listeners are called on the thread that made the
+ * change. Expiry and eviction produce no events.
  *
  * @since 0.3
  */
@@ -47,7 +49,7 @@ public final class JCacheProvider implements CachingProvider {
 
     private record Name(URI uri, ClassLoader loader) {}
 
-    /** Made by {@code Caching}. */
+    /** Creates a provider. Called by {@code Caching}. */
     public JCacheProvider() {}
 
     @Override

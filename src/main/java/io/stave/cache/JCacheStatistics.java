@@ -4,12 +4,12 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import javax.cache.management.CacheStatisticsMXBean;
 
-/** What a cache of JCache has done since its statistics were enabled or cleared. Times are those of all operations. */
+/** The statistics of a JCache cache since they were enabled or cleared. Average times cover all operations. */
 final class JCacheStatistics implements CacheStatisticsMXBean {
-    final Figure hits = new Figure();
-    final Figure misses = new Figure();
-    final Figure puts = new Figure();
-    final Figure removals = new Figure();
+    final OperationStats hits = new OperationStats();
+    final OperationStats misses = new OperationStats();
+    final OperationStats puts = new OperationStats();
+    final OperationStats removals = new OperationStats();
     private final LongSupplier evictions;
     private volatile long evictedBefore;
     volatile boolean enabled;
@@ -18,8 +18,8 @@ final class JCacheStatistics implements CacheStatisticsMXBean {
         this.evictions = evictions;
     }
 
-    /** How often something was done, and how long it took. */
-    final class Figure {
+    /** The count and total duration of one kind of operation. */
+    final class OperationStats {
         private final LongAdder count = new LongAdder();
         private final LongAdder nanos = new LongAdder();
 
@@ -36,10 +36,10 @@ final class JCacheStatistics implements CacheStatisticsMXBean {
         }
     }
 
-    private static float average(Figure... figures) {
+    private static float average(OperationStats... figures) {
         long count = 0;
         long nanos = 0;
-        for (Figure figure : figures) {
+        for (OperationStats figure : figures) {
             count += figure.count.sum();
             nanos += figure.nanos.sum();
         }

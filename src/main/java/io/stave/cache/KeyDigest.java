@@ -115,7 +115,9 @@ final class KeyDigest {
         return object.equals(copy) && object.hashCode() == copy.hashCode() ? copy : null;
     }
 
-    /** Refuses a sorted collection whose {@code equals} follows a comparator, which its hash code does not. */
+    /**
+     * Rejects a sorted collection with a custom comparator, whose {@code equals} is inconsistent with its hash code.
+     */
     static void requireNaturalOrder(Object part) {
         Comparator<?> order = part instanceof SortedSet<?> set
                 ? set.comparator()

@@ -8,7 +8,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Compares the class descriptors in a stored key with today's classes. */
+/** Detects whether the classes of a stored key have changed since it was serialized. */
 final class KeyShape {
     private final Set<Class<?>> described = new HashSet<>();
     private boolean fieldsChanged;

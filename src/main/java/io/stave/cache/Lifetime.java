@@ -9,10 +9,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long an entry that is about to be written lives.
+ * The expiry settings for an entry that is about to be written.
  *
- * @param options for the write
- * @param expiry of the record, by the system clock
+ * @param options the write options
+ * @param expiry the record's expiry, by the system clock
  * @param deadline see {@link StoredEntry}
  */
 record Lifetime(WriteOptions options, long expiry, long deadline) {

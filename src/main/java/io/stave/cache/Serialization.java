@@ -140,7 +140,10 @@ final class Serialization {
         return key;
     }
 
-    /** Deserializes a graph that never left this JVM and so needs no filter, and adds the classes this takes to it. */
+    /**
+     * Deserializes a graph without filtering, since it never left this JVM. Adds any further classes that this needs to
+     * the graph.
+     */
     @Nullable
     Object copy(Graph graph) throws UnreadableException {
         Map<String, Class<?>> known = new HashMap<>();
@@ -175,7 +178,7 @@ final class Serialization {
                 default -> throw new IOException("unknown encoding " + bytes[0]);
             };
         } catch (Exception | LinkageError | AssertionError e) {
-            // Codecs and readObject methods are application code, and may throw anything at outdated bytes.
+            // Codecs and readObject methods are application code, and may throw anything on stale bytes.
             throw new UnreadableException(e);
         }
     }
@@ -274,7 +277,7 @@ final class Serialization {
         }
     }
 
-    /** Asks a filter about a class alone. */
+    /** A filter query for a single class. */
     private record ClassQuery(Class<?> serialClass) implements ObjectInputFilter.FilterInfo {
         @Override
         public long arrayLength() {

@@ -71,7 +71,7 @@ final class SpringCache extends AbstractValueAdaptingCache {
         return hit == null ? null : toStoreValue(hit.value());
     }
 
-    /** Sets a wrapped array apart from the keys that Spring generates. */
+    /** Distinguishes a wrapped array from the keys that Spring generates. */
     private enum Marker {
         ARRAY
     }

@@ -43,10 +43,10 @@ public final class SpringCacheManager implements CacheManager {
     private final List<Consumer<String>> listeners = new CopyOnWriteArrayList<>();
 
     /**
-     * For one store.
+     * Creates a manager for the caches in a store.
      *
-     * @param store the store; it stays the caller's to close
-     * @param defaults for the caches that have no options of their own
+     * @param store the store, which the caller remains responsible for closing
+     * @param defaults the options for caches that are not configured individually
      */
     public SpringCacheManager(Stave store, CacheOptions defaults) {
         this.store = Objects.requireNonNull(store, "store");
@@ -54,16 +54,16 @@ public final class SpringCacheManager implements CacheManager {
     }
 
     /**
-     * Gives a cache options of its own.
+     * Sets the options of one cache.
      *
-     * @param name the name of the cache
-     * @param options replace the defaults entirely; derive them from the defaults to keep some
+     * @param name the cache name
+     * @param options options that replace the defaults entirely; derive them from the defaults to keep some
      * @return this manager
-     * @throws IllegalStateException if the cache is in use already
+     * @throws IllegalStateException if the cache is already in use
      */
     public SpringCacheManager cache(String name, CacheOptions options) {
         if (caches.containsKey(name)) {
-            throw new IllegalStateException("the cache " + name + " is in use: give it its options before");
+            throw new IllegalStateException("the cache " + name + " is in use; set its options before first use");
         }
         this.options.put(name, Objects.requireNonNull(options, "options"));
         return this;
@@ -81,9 +81,10 @@ public final class SpringCacheManager implements CacheManager {
     }
 
     /**
-     * Reports the caches that are in use now, and each further one on the thread that first uses it.
+     * Registers a listener that is called for each cache already in use, and for each later one on the thread that
+     * first uses it.
      *
-     * @param listener receives the name of each cache, more than once if threads race to open it
+     * @param listener receives the cache name, possibly more than once if threads race to open it
      * @since 0.4
      */
     public void onCacheOpened(Consumer<String> listener) {
@@ -91,7 +92,7 @@ public final class SpringCacheManager implements CacheManager {
         caches.keySet().forEach(listener);
     }
 
-    /** {@return the caches that were asked for since the start, and those with options} */
+    /** {@return the names of the caches that have been used or configured through this manager} */
     @Override
     public Collection<String> getCacheNames() {
         Set<String> names = new TreeSet<>(options.keySet());
@@ -100,20 +101,20 @@ public final class SpringCacheManager implements CacheManager {
     }
 
     /**
-     * What a cache has done since the start.
+     * The statistics of a cache since this manager opened it.
      *
      * @param hits gets that found a value
-     * @param misses gets that found none
-     * @param puts values that were put
-     * @param evictions values that were removed because of the limit
+     * @param misses gets that found no value
+     * @param puts values stored
+     * @param evictions values evicted by the size limit
      * @since 0.3
      */
     public record Statistics(long hits, long misses, long puts, long evictions) {}
 
     /**
-     * {@return what a cache has done}
+     * {@return the statistics of a cache}
      *
-     * @param name the name of the cache
+     * @param name the cache name
      */
     public Statistics statistics(String name) {
         return ((SpringCache) getCache(name)).statistics();

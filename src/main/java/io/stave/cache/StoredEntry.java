@@ -27,7 +27,7 @@ final class StoredEntry {
     private final int valueStart;
     private long deadline = NEVER;
 
-    /** A malformed header is taken as part of the value, which then fails to decode. */
+    /** A malformed header is treated as part of the value, which then fails to decode. */
     StoredEntry(Entry record) {
         this.record = record;
         ByteBuffer bytes = ByteBuffer.wrap(record.value());

@@ -1,18 +1,18 @@
 /**
- * Key spaces of a store as caches: for Spring's {@code @Cacheable} by {@link io.stave.cache.SpringCacheManager}, for
- * JCache (JSR 107) by {@link io.stave.cache.JCacheProvider}. The one package that needs {@code spring-context}, from
- * 6.1 on, or {@code javax.cache:cache-api}; Stave brings neither along.
+ * Persistent caches backed by a store: {@link io.stave.cache.SpringCacheManager} for Spring's {@code @Cacheable}, and
+ * {@link io.stave.cache.JCacheProvider} for JCache (JSR 107). They require {@code spring-context} 6.1 or later and
+ * {@code javax.cache:cache-api} respectively, which the application must provide.
  *
- * <p>A cache is no store: values may go at any time, by their expiry, by the {@linkplain io.stave.cache.CacheOptions
- * limit} of the cache, or because a record is damaged. They are written with {@link io.stave.Durability#OS}, and so
- * outlive the process; but a power loss may undo the latest changes, removals among them. Where an old value would do
- * harm after one, clear the cache at the start.
+ * <p>A cached value may disappear at any time, through expiry, the {@linkplain io.stave.cache.CacheOptions size limit},
+ * or a corrupt record. Writes use {@link io.stave.Durability#OS}, so they survive a process crash, but power loss may
+ * undo the latest changes, including removals. If a stale value would be harmful after that, clear the cache at
+ * startup.
  *
- * <p>Keys match when they are {@code equals}, also after a restart, and may have any length. Strings, numbers, enums,
- * UUIDs, the common {@code java.time} values, and lists, sets, maps and Spring's {@code SimpleKey} made of those need
- * no heap. Any other key is kept on the heap as a deserialized copy. If that copy does not equal the original or has
- * another hash code, the key is rejected with an {@link java.lang.IllegalArgumentException} that names its class. An
- * array of the former types that is the whole key matches by content.
+ * <p>Keys match by {@code equals}, even across restarts, and may have any length. Strings, numbers, enums, UUIDs, the
+ * common {@code java.time} values, and lists, sets, maps and Spring's {@code SimpleKey} made of those need no heap. Any
+ * other key is kept on the heap as a deserialized copy. If that copy does not equal the original or has a different
+ * hash code, the key is rejected with an {@link java.lang.IllegalArgumentException} that names its class. A key that is
+ * itself an array of the former types matches by content.
  */
 @NullMarked
 package io.stave.cache;

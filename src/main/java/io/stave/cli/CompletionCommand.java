@@ -11,11 +11,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code stave completion}: what a shell needs to complete command lines. */
+/** {@code stave completion}: prints a shell completion script. */
 @Command(
         name = "completion",
         header = "Print a completion script for bash and zsh.",
-        description = {"", "Completes commands and options. One script serves both shells.", ""},
+        description = {"", "Completes commands and options. The same script works in both shells.", ""},
         footer = {
             "",
             "Examples:",
@@ -36,14 +36,13 @@ public final class CompletionCommand implements Callable<Integer> {
             description = "Show this help.")
     private boolean help;
 
-    /** Writes to a terminal. */
     public CompletionCommand(Terminal terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public Integer call() {
-        CommandSpec own = Objects.requireNonNull(spec, "picocli sees to it");
+        CommandSpec own = Objects.requireNonNull(spec, "set by picocli");
         terminal.out().print(AutoComplete.bash("stave", own.root().commandLine()));
         terminal.out().flush();
         return ExitCode.OK;

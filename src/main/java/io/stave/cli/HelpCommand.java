@@ -11,10 +11,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code stave help}: the same as {@code --help} behind the command. */
+/** {@code stave help COMMAND}: equivalent to {@code stave COMMAND --help}. */
 @Command(
         name = "help",
-        header = "Show the help of a command.",
+        header = "Show help for a command.",
         description = "",
         footer = {"", "Examples:", "  stave help merge", "  stave help hint show"})
 public final class HelpCommand implements Callable<Integer> {
@@ -22,7 +22,7 @@ public final class HelpCommand implements Callable<Integer> {
     @Spec
     private @Nullable CommandSpec spec;
 
-    @Parameters(paramLabel = "COMMAND", description = "The command. Without it: all commands.")
+    @Parameters(paramLabel = "COMMAND", description = "The command. Default: list all commands.")
     private List<String> command = new ArrayList<>();
 
     @Option(
@@ -35,7 +35,7 @@ public final class HelpCommand implements Callable<Integer> {
     public Integer call() {
         List<String> words = new ArrayList<>(command);
         words.add("--help");
-        return Objects.requireNonNull(spec, "picocli sees to it")
+        return Objects.requireNonNull(spec, "set by picocli")
                 .root()
                 .commandLine()
                 .execute(words.toArray(new String[0]));

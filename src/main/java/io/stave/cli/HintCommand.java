@@ -9,7 +9,7 @@ import io.stave.cli.inspect.HintShowCommand;
 import io.stave.cli.inspect.HintVerifyCommand;
 import picocli.CommandLine.Command;
 
-/** {@code stave hint}: the commands for hints. */
+/** {@code stave hint}: the subcommands for hint files. */
 @Command(
         name = "hint",
         header = "Inspect and rebuild hints, the index files of segments.",

@@ -51,7 +51,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The command line {@code stave}: finds the command, and turns what comes of it into an exit code. */
+/** Entry point of the {@code stave} CLI: dispatches to a command and maps its outcome to an exit code. */
 @Command(
         name = "stave",
         header = "An embeddable, durable key-value store.",
@@ -63,24 +63,24 @@ import picocli.CommandLine.UnmatchedArgumentException;
             "Examples:",
             "  stave put --create my-store planet world",
             "  stave get my-store planet",
-            "  stave info my-store          what it contains, what uses the space",
+            "  stave info my-store          show contents and disk usage",
             "  stave verify my-store        check every checksum",
-            "  stave merge my-store         free the space of deleted data",
-            "  stave help COMMAND           how to use a command",
+            "  stave merge my-store         reclaim space from deleted data",
+            "  stave help COMMAND           show help for a command",
             "",
-            "Commands that only read take no lock and change nothing. They work while",
+            "Read-only commands take no lock and change nothing. They work while",
             "another process has the store open for writing.",
             "",
             "Output is UTF-8, and so are arguments unless the locale names another encoding.",
             "",
-            "Exit codes: 0 success, 1 failure, 2 wrong usage, 3 damage found, 4 locked by",
-            "another process, 141 the reader of an export has ended."
+            "Exit codes: 0 success, 1 failure, 2 usage error, 3 damage found, 4 locked by",
+            "another process, 141 broken pipe during an export."
         })
 public final class Main implements Runnable {
 
     private static final int USAGE_WIDTH = 80;
 
-    /** Every command by its name, in the order in which the help shows them. */
+    /** All commands by name, in the order the help lists them. */
     static final Map<String, Class<?>> COMMANDS = new LinkedHashMap<>();
 
     static {
@@ -130,7 +130,7 @@ public final class Main implements Runnable {
     }
 
     /**
-     * Runs a command and ends the process.
+     * Runs a command and exits.
      *
      * @param arguments the command line
      */
@@ -139,26 +139,28 @@ public final class Main implements Runnable {
     }
 
     /**
-     * Runs a command and ends the process.
+     * Runs a command and exits the JVM.
      *
      * @param arguments the command line
-     * @param more commands that the help shows before all others, by their names; they go before those of the same name
+     * @param more additional commands by name; they are listed first in the help and override built-in commands of the
+     *     same name
      */
     public static void main(String[] arguments, Map<String, Class<?>> more) {
         Map<String, Class<?>> own = new LinkedHashMap<>(COMMANDS);
         COMMANDS.clear();
         COMMANDS.putAll(more);
         own.forEach(COMMANDS::putIfAbsent);
-        // What the store logs looks like every other message, without the date and the class of Java's default.
+        // Format the store's log output like other messages, without the default timestamp and class name.
         System.getProperties().putIfAbsent("java.util.logging.SimpleFormatter.format", "stave: %5$s%6$s%n");
         Terminal terminal = Terminal.ofThisProcess();
         int code;
         try {
-            code = run(terminal, List.of(), Arguments.ofThisProcess().asTyped(arguments));
+            code = run(terminal, List.of(), ArgumentDecoder.ofThisProcess().decode(arguments));
         } catch (CommandException e) {
             code = fail(terminal, e);
         } catch (OutOfMemoryError e) {
-            String message = "not enough memory (" + e.getMessage() + "): allow Java more, for example with -Xmx2g";
+            String message =
+                    "not enough memory (" + e.getMessage() + "): increase the Java heap, for example with -Xmx2g";
             code = fail(terminal, new CommandException(ExitCode.FAILED, message));
         }
         System.exit(code);
@@ -167,7 +169,7 @@ public final class Main implements Runnable {
     /**
      * Runs a command.
      *
-     * @param more what may be run beside the commands there are
+     * @param more additional subcommands
      * @return the exit code
      */
     static int run(Terminal terminal, List<Object> more, String... arguments) {
@@ -179,26 +181,26 @@ public final class Main implements Runnable {
         commandLine.setColorScheme(
                 CommandLine.Help.defaultColorScheme(terminal.outStyle().colour() ? Ansi.ON : Ansi.OFF));
         commandLine.setUsageHelpWidth(USAGE_WIDTH);
-        // A key may begin with '@', and is no file of arguments.
+        // Keys may start with '@', which picocli would otherwise treat as an argument file.
         commandLine.setExpandAtFiles(false);
-        commandLine.registerConverter(Path.class, Arguments.ofThisProcess());
+        commandLine.registerConverter(Path.class, ArgumentDecoder.ofThisProcess());
         commandLine.setExecutionStrategy(parsed -> {
             CommandLine.ParseResult last = parsed;
             while (last.hasSubcommand()) {
                 last = last.subcommand();
             }
             if (!last.unmatched().isEmpty() && !last.commandSpec().subcommands().isEmpty()) {
-                // With --help behind it picocli passes over a command that there is not.
+                // picocli ignores an unknown command if --help follows it.
                 throw new UnmatchedArgumentException(last.commandSpec().commandLine(), last.unmatched());
             }
             try {
                 return new CommandLine.RunLast().execute(parsed);
             } catch (OutputException e) {
-                return fail(terminal, e); // picocli prints help itself, outside of the commands
+                return fail(terminal, e); // picocli prints help itself, outside any command
             }
         });
         commandLine.setParameterExceptionHandler((mistake, words) -> {
-            complain(terminal, explain(mistake, words));
+            printError(terminal, describeError(mistake, words));
             String name = mistake.getCommandLine().getCommandSpec().qualifiedName();
             terminal.err().println("Try '" + name + " --help'.");
             return ExitCode.USAGE;
@@ -207,7 +209,7 @@ public final class Main implements Runnable {
         return commandLine.execute(arguments);
     }
 
-    private static String explain(ParameterException mistake, String... words) {
+    private static String describeError(ParameterException mistake, String... words) {
         CommandSpec command = mistake.getCommandLine().getCommandSpec();
         boolean unmatched = mistake instanceof UnmatchedArgumentException;
         if (unmatched || mistake instanceof MissingParameterException) {
@@ -218,32 +220,32 @@ public final class Main implements Runnable {
                 }
                 if (name.startsWith("-") && name.length() > 1 && command.findOption(name) == null) {
                     String suggestion = Suggestion.of(name, command.optionsMap().keySet());
-                    return "there is no option '" + name + "'"
-                            + (suggestion.isEmpty() ? behindDashes(command) : suggestion);
+                    return "unknown option '" + name + "'"
+                            + (suggestion.isEmpty() ? doubleDashHint(command) : suggestion);
                 }
             }
         }
         if (unmatched) {
             String word = ((UnmatchedArgumentException) mistake).getUnmatched().get(0);
             if (command.subcommands().isEmpty()) {
-                return "one argument too many: '" + word.replaceFirst("://[^/@]*@", "://...@") + "'"; // of a password
+                return "unexpected argument: '" + word.replaceFirst("://[^/@]*@", "://...@") + "'"; // hide credentials
             }
             Set<String> names = new LinkedHashSet<>(command.subcommands().keySet());
-            names.addAll(command.optionsMap().keySet()); // for 'version', which is an option here
-            return "there is no command '" + word + "'" + Suggestion.of(word, names);
+            names.addAll(command.optionsMap().keySet()); // suggests --version for 'version'
+            return "unknown command '" + word + "'" + Suggestion.of(word, names);
         }
         return String.valueOf(mistake.getMessage())
                 .replaceFirst("^Invalid value for positional parameter at index \\d+ \\(\\w+\\): ", "")
                 .replaceFirst("is not an? (long|int)$", "is not a whole number");
     }
 
-    private static String behindDashes(CommandSpec command) {
+    private static String doubleDashHint(CommandSpec command) {
         boolean takesKey = command.positionalParameters().stream()
                 .anyMatch(parameter -> parameter.paramLabel().equals("KEY"));
         return takesKey ? "; put '--' before a key or value that begins with '-'" : "";
     }
 
-    /** To make picocli know a command takes some ten milliseconds: so it hears of all of them only where it must. */
+    /** Returns the commands to register. Each costs picocli about 10 ms, so all are registered only when necessary. */
     private static Collection<Class<?>> commands(String[] arguments) {
         Class<?> chosen = arguments.length == 0 ? null : COMMANDS.get(arguments[0]);
         boolean all = chosen == null || chosen.equals(CompletionCommand.class) || chosen.equals(HelpCommand.class);
@@ -252,19 +254,19 @@ public final class Main implements Runnable {
 
     private static int fail(Terminal terminal, Exception failure) {
         if (failure instanceof CommandException failed) {
-            complain(terminal, failed.getMessage());
+            printError(terminal, failed.getMessage());
             return failed.exitCode();
         }
         if (failure instanceof OutputException output) {
             if (output.getMessage() != null) {
-                complain(terminal, output.getMessage());
+                printError(terminal, output.getMessage());
             }
             return output.exitCode();
         }
         if (failure instanceof StaveException || failure instanceof IOException) {
-            complain(terminal, failure instanceof IOException io ? explain(io) : failure.getMessage());
+            printError(terminal, failure instanceof IOException io ? describeError(io) : failure.getMessage());
         } else {
-            complain(terminal, "this is a bug in stave; please report it with what follows");
+            printError(terminal, "this is a bug in stave; please report it with this stack trace");
             StringWriter trace = new StringWriter();
             failure.printStackTrace(new PrintWriter(trace));
             lines(trace.toString()).forEach(terminal.err()::println);
@@ -272,26 +274,26 @@ public final class Main implements Runnable {
         return ExitCode.of(failure);
     }
 
-    /** What went wrong with a file needs no name of a class; other failures may be hard to understand without it. */
-    private static String explain(IOException failure) {
+    /** File errors are clear without the exception's class name; other errors may not be. */
+    private static String describeError(IOException failure) {
         boolean plain = failure.getClass().equals(IOException.class) || failure instanceof FileSystemException;
         return plain ? FileErrors.describe(failure) : failure.toString();
     }
 
-    /** Complaints may quote anything: a name of a file, what another process said. */
-    private static void complain(Terminal terminal, @Nullable String message) {
+    /** Prints an error. Sanitizes it, because it may quote file names or another process's output. */
+    private static void printError(Terminal terminal, @Nullable String message) {
         lines(String.valueOf(message))
                 .forEach(line -> terminal.err().println(terminal.errStyle().bad("stave: ") + line));
     }
 
-    /** The lines of a text, as they can be shown. */
+    /** Splits text into lines that are safe to print on a terminal. */
     private static List<String> lines(String text) {
         return Arrays.stream(text.stripTrailing().split("\r?\n", -1))
                 .map(line -> Text.safe(line.replace("\t", "    ")))
                 .toList();
     }
 
-    /** Gives each command the terminal to write to. */
+    /** Passes the terminal to each command's constructor. */
     private record Factory(Terminal terminal) implements IFactory {
         @Override
         public <K> K create(Class<K> type) throws Exception {
@@ -304,7 +306,7 @@ public final class Main implements Runnable {
         }
     }
 
-    /** What {@code --version} says. */
+    /** Provides the output of {@code --version}. */
     static final class Version implements IVersionProvider {
         @Override
         public String[] getVersion() {

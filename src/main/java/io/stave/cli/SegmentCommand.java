@@ -6,7 +6,7 @@ import io.stave.cli.inspect.SegmentShowCommand;
 import io.stave.cli.inspect.SegmentVerifyCommand;
 import picocli.CommandLine.Command;
 
-/** {@code stave segment}: the commands for segments. */
+/** {@code stave segment}: the subcommands for segment files. */
 @Command(
         name = "segment",
         header = "Inspect segments, the files that hold the records.",

@@ -5,11 +5,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/** The name that was meant, where there is none like the one that was typed. */
+/** Builds "did you mean" suggestions for mistyped commands and options. */
 public final class Suggestion {
 
-    /** What other tools call our commands and options. */
-    private static final Map<String, String> OTHER_NAMES = Map.ofEntries(
+    /** Maps names used by other tools to our commands and options. */
+    private static final Map<String, String> ALIASES = Map.ofEntries(
             Map.entry("set", "put"),
             Map.entry("rm", "delete"),
             Map.entry("remove", "delete"),
@@ -34,21 +34,21 @@ public final class Suggestion {
             Map.entry("--directory", "--data"),
             Map.entry("--path", "--data"));
 
-    private static final int MOST = 3;
+    private static final int MAX_SUGGESTIONS = 3;
 
     private Suggestion() {}
 
-    /** Returns {@code "; did you mean …?"}, or nothing if no name is near. */
+    /** Returns {@code "; did you mean …?"}, or an empty string if no name is similar. */
     public static String of(String typed, Collection<String> names) {
-        String other = OTHER_NAMES.getOrDefault(typed, "");
+        String other = ALIASES.getOrDefault(typed, "");
         List<String> meant = names.contains(other) ? List.of(other) : withTheSameWords(typed, names);
-        if (meant.isEmpty() || meant.size() > MOST) {
+        if (meant.isEmpty() || meant.size() > MAX_SUGGESTIONS) {
             meant = nearest(typed, names);
         }
         return meant.isEmpty() ? "" : "; did you mean " + String.join(" or ", meant) + "?";
     }
 
-    /** Of an option, one word may be enough, or one too many: {@code --port} for {@code --http-port}. */
+    /** Matches names with missing or extra words, such as {@code --port} for {@code --http-port}. */
     private static List<String> withTheSameWords(String typed, Collection<String> names) {
         List<String> words = words(typed);
         return names.stream()
@@ -79,12 +79,12 @@ public final class Suggestion {
         return nearest.isEmpty() ? List.of() : List.of(nearest);
     }
 
-    /** Whether two names differ by no more than a slip of the fingers. */
-    public static boolean isSlip(String typed, String name) {
+    /** Returns whether two names are close enough to differ only by a typo. */
+    public static boolean isTypo(String typed, String name) {
         return distance(typed, name) <= 2;
     }
 
-    /** How many letters have to be added, removed, changed, or swapped with the next one. */
+    /** Returns the edit distance, counting insertions, deletions, substitutions and adjacent transpositions. */
     private static int distance(String from, String to) {
         int[][] distance = new int[from.length() + 1][to.length() + 1];
         for (int i = 0; i <= from.length(); i++) {

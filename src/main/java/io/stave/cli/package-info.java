@@ -1,6 +1,6 @@
 /**
- * The command line {@code stave}: the commands, and what they tell the shell. The pieces of one command that is more
- * than a few classes live in a package below, as do the means to write to a terminal.
+ * The {@code stave} command-line tool: entry point, dispatch and exit codes. The larger commands and the terminal
+ * output code are in subpackages.
  */
 @NullMarked
 package io.stave.cli;

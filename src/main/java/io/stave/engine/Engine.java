@@ -51,14 +51,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** An open store: checks arguments and calls the component that does the work; see {@link StoreComponents}. */
-public final class Engine extends ReadCalls implements Stave {
+/** The implementation of {@link Stave}. It validates arguments and delegates to the {@link StoreComponents}. */
+public final class Engine extends AbstractStoreReader implements Stave {
 
     final StoreComponents components;
-    private final StoreCloser closing;
+    private final StoreCloser closer;
     private final Options options;
     private final PutExpiry expiries;
-    private final Updates updates = new Updates();
+    private final OptimisticUpdater updates = new OptimisticUpdater();
 
     private Engine(StoreComponents components, Options options) {
         super(
@@ -66,14 +66,14 @@ public final class Engine extends ReadCalls implements Stave {
                 components.events,
                 new Timeline(components.snapshots::published, components.clock::now, false));
         this.components = components;
-        this.closing = new StoreCloser(components);
+        this.closer = new StoreCloser(components);
         this.options = options;
         this.expiries = new PutExpiry(components.reads, components.clock);
     }
 
-    /** Opens the store in {@code path} as {@link Stave#open(Path, Options)} says. */
+    /** Implements {@link Stave#open(Path, Options)}. */
     public static Stave open(Path path, Options options) {
-        KeydirHandle.check(options.keydir()); // before there is a directory
+        KeydirHandle.check(options.keydir()); // fail before creating the directory
         StoreDirectory directory;
         try {
             directory = options.createIfMissing() ? RealDirectory.create(path) : RealDirectory.open(path);
@@ -84,9 +84,9 @@ public final class Engine extends ReadCalls implements Stave {
     }
 
     /**
-     * Opens the store in {@code directory}, and closes that when the store is closed.
+     * Opens the store in {@code directory}. Closing the store closes the directory.
      *
-     * @param inline whether background work runs on the threads of the callers, which makes a simulation deterministic
+     * @param inline whether background work runs on the calling threads, which makes simulations deterministic
      */
     public static Stave open(StoreDirectory directory, Options options, boolean inline) {
         return open(directory, options, inline, KeydirLoad.EAGER_KEYS);
@@ -99,12 +99,12 @@ public final class Engine extends ReadCalls implements Stave {
         } catch (IOException e) {
             throw cannotOpen(directory, e);
         } catch (UncheckedIOException e) {
-            // There is no memory for the keydir.
+            // The keydir could not be allocated.
             throw cannotOpen(directory, Objects.requireNonNull(e.getCause()));
         }
     }
 
-    /** Restores as {@link Stave#restore(Path, Path)} says. */
+    /** Implements {@link Stave#restore(Path, Path)}. */
     public static CheckpointReport restore(Path checkpoint, Path directory) {
         return Restore.run(checkpoint, directory);
     }
@@ -180,7 +180,7 @@ public final class Engine extends ReadCalls implements Stave {
             ByteBuffer value = ByteBuffer.wrap(there.value());
             Fingerprint fingerprint = components.reads.fingerprint(key);
             Durability durability = durability(how);
-            // A large value stays in its file: only the reference is written again.
+            // For a blob, only the reference is rewritten.
             Write again = there.blob()
                     ? Write.blob(key, fingerprint, value, millis, Condition.VERSION, there.version(), durability)
                     : Write.put(key, fingerprint, value, millis, Condition.VERSION, there.version(), durability);
@@ -225,12 +225,12 @@ public final class Engine extends ReadCalls implements Stave {
     }
 
     private static ByteBuffer valueOf(byte[] value) {
-        return ByteBuffer.wrap(Objects.requireNonNull(value, "a value is never null: delete removes a key"));
+        return ByteBuffer.wrap(Objects.requireNonNull(value, "value must not be null; use delete to remove a key"));
     }
 
     private CompletableFuture<Long> putAsync(KeyBytes key, ByteBuffer value, WriteOptions how) {
         if (how.keepExpiry()) {
-            throw new IllegalArgumentException("putAsync reads no expiry that it could keep: compareAndSetAsync does");
+            throw new IllegalArgumentException("putAsync does not support keepExpiry; use compareAndSetAsync");
         }
         checkValue(value);
         return components.writeQueue.writeAsync(put(key, value, Condition.ALWAYS, 0, how), how.overflow());
@@ -288,7 +288,7 @@ public final class Engine extends ReadCalls implements Stave {
     private WriteRequest batch(Batch batch, WriteOptions how) {
         if (how.timeToLive() != null || how.expiry() != null || how.keepExpiry()) {
             throw new IllegalArgumentException(
-                    "each put of a batch has its own expiry, to be chosen when it is added; these are " + how);
+                    "a batch cannot have an expiry; set it on each put when adding it. Options given: " + how);
         }
         return WriteRequest.of(batch, components.reads, components.clock, durability(how));
     }
@@ -384,12 +384,12 @@ public final class Engine extends ReadCalls implements Stave {
     @Override
     public void close() {
         try {
-            closing.close();
+            closer.close();
         } catch (IOException e) {
             throw new StoreIOException(
                     "closing " + components.directory.path() + " failed: " + FileErrors.describe(e), e);
         } finally {
-            endRanges();
+            closeRanges();
         }
     }
 
@@ -400,7 +400,7 @@ public final class Engine extends ReadCalls implements Stave {
             Condition condition,
             long expectedVersion,
             WriteOptions how) {
-        if (!components.blobs.takes(value.remaining())) {
+        if (!components.blobs.isBlobLength(value.remaining())) {
             return how.keepExpiry()
                     ? expiries.write(
                             key,
@@ -438,8 +438,8 @@ public final class Engine extends ReadCalls implements Stave {
     }
 
     /**
-     * Deletes make space only by the merge that follows. Where there is none left for them they wait for it, so that a
-     * full store can be emptied.
+     * Deletes free space only through a later merge. On a full disk they wait for that merge instead of failing, so
+     * that a full store can be emptied.
      */
     private void awaitRoom(boolean onlyDeletes, StoreFullException refusal) {
         if (!onlyDeletes || !components.backgroundMerge.awaitRoom()) {
@@ -474,7 +474,7 @@ public final class Engine extends ReadCalls implements Stave {
     private static void checkValue(ByteBuffer value) {
         if (value.remaining() > MAX_VALUE_LENGTH) {
             throw new IllegalArgumentException(
-                    "a value has at most " + MAX_VALUE_LENGTH + " bytes, this one has " + value.remaining());
+                    "a value must be at most " + MAX_VALUE_LENGTH + " bytes, got " + value.remaining());
         }
     }
 

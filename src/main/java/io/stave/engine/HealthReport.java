@@ -15,7 +15,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Answers {@code Stave.health()}: asks the file system once, takes no lock, and changes nothing. */
+/**
+ * Builds the result of {@code Stave.health()}. Queries the file system once, takes no locks, and has no side effects.
+ */
 final class HealthReport {
 
     private final Path store;
@@ -33,26 +35,26 @@ final class HealthReport {
     StoreHealth ofClosed() {
         List<String> problems = new ArrayList<>();
         problems.add("The store " + store + " is closed. Open it again.");
-        stopped(problems);
+        reportFailure(problems);
         return new StoreHealth(false, false, false, lastForceSucceeded(), null, problems);
     }
 
     StoreHealth ofOpen() {
         List<String> problems = new ArrayList<>();
-        stopped(problems);
+        reportFailure(problems);
         DiskRoom room = room(problems);
         problems.addAll(health.recoverable().messages());
-        damaged(problems);
+        reportDamage(problems);
         boolean writable = !health.failed() && !health.recoverable().failing(Work.WRITES);
         return new StoreHealth(true, true, writable, lastForceSucceeded(), room, problems);
     }
 
-    private void stopped(List<String> problems) {
+    private void reportFailure(List<String> problems) {
         Throwable cause = health.cause();
         if (cause != null) {
             problems.add(
-                    "The store " + store + " has stopped writing since this failed: " + cause
-                            + ". Reads go on. Close it, see to the disk, and open it again: what was acknowledged is there then.");
+                    "The store " + store + " has stopped writing after a failure: " + cause
+                            + ". Reads still work. Close it, check the disk, and reopen it to recover the acknowledged writes.");
         }
     }
 
@@ -61,18 +63,18 @@ final class HealthReport {
         try {
             room = space.room();
         } catch (IOException e) {
-            problems.add(
-                    "Nobody knows how much room is left on the disk of " + store + ": " + e + ". See to the disk.");
+            problems.add("Cannot determine the free disk space for " + store + ": " + e + ". Check the disk.");
             return null;
         }
         if (room.level() != DiskRoom.Level.AMPLE) {
-            problems.add("The disk of " + store + " is low: " + room.usableBytes() + " bytes are free, puts may take "
-                    + room.spareBytes() + " of them. Free some, or delete keys and merge.");
+            problems.add("The disk of " + store + " is low on space: " + room.usableBytes()
+                    + " bytes are free, of which puts may use " + room.spareBytes()
+                    + ". Free up space, or delete keys and merge.");
         }
         return room;
     }
 
-    private void damaged(List<String> problems) {
+    private void reportDamage(List<String> problems) {
         String names = segments.list().stream()
                 .filter(Segment::damaged)
                 .map(Segment::name)
@@ -80,7 +82,7 @@ final class HealthReport {
         if (!names.isEmpty()) {
             problems.add(
                     "Records in " + names + " of " + store
-                            + " are damaged; other keys can be read. Check the disk, and put those keys again or restore a copy.");
+                            + " are damaged; other keys can be read. Check the disk, and put those keys again or restore a backup.");
         }
     }
 

@@ -4,46 +4,46 @@ import io.stave.Keydir;
 import io.stave.KeydirUnavailableException;
 import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.keydir.CompactMaker;
-import io.stave.engine.keydir.KeydirMaker;
-import io.stave.engine.keydir.chronicle.ChronicleMaker;
+import io.stave.engine.keydir.CompactKeydirFactory;
+import io.stave.engine.keydir.KeydirFactory;
+import io.stave.engine.keydir.chronicle.ChronicleKeydirFactory;
 import io.stave.engine.keydir.chronicle.ChronicleRequirements;
 import java.util.function.Consumer;
 
 /**
- * Creates keydirs of the kind that the options ask for, and owns their memory. A table that was replaced is freed when
- * {@code retire} tells that no reader is left in it, all others by {@link #close}.
+ * Selects the keydir implementation and owns its memory. A replaced table is freed through {@code retire} once its
+ * readers have left, and all others by {@link #close}.
  */
 final class KeydirHandle {
 
-    private final KeydirMaker<?> maker;
+    private final KeydirFactory<?> factory;
     private final Runnable close;
 
-    private KeydirHandle(KeydirMaker<?> maker, Runnable close) {
-        this.maker = maker;
+    private KeydirHandle(KeydirFactory<?> maker, Runnable close) {
+        this.factory = maker;
         this.close = close;
     }
 
-    /** Creates a handle; {@link #check} must have passed. */
+    /** Creates a handle. {@link #check} must have passed. */
     static KeydirHandle of(Keydir kind, StoreDirectory directory, Consumer<Runnable> retire) {
         return kind == Keydir.CHRONICLE ? chronicle(retire) : compact(directory, retire);
     }
 
     private static KeydirHandle compact(StoreDirectory directory, Consumer<Runnable> retire) {
         KeydirMemory memory = new KeydirMemory(directory, retire);
-        return new KeydirHandle(new CompactMaker(memory), memory::close);
+        return new KeydirHandle(new CompactKeydirFactory(memory), memory::close);
     }
 
-    /** The only place that uses classes of the Chronicle library, which are loaded when this runs. */
+    /** A separate method, so that the optional Chronicle classes are loaded only when it runs. */
     private static KeydirHandle chronicle(Consumer<Runnable> retire) {
-        ChronicleMaker maker = new ChronicleMaker(retire);
+        ChronicleKeydirFactory maker = new ChronicleKeydirFactory(retire);
         return new KeydirHandle(maker, maker::close);
     }
 
     /**
-     * Checks whether this JVM can run such a keydir, before any file is touched.
+     * Checks, before any file is touched, that this JVM supports the keydir type.
      *
-     * @throws KeydirUnavailableException if not
+     * @throws KeydirUnavailableException if it does not
      */
     static void check(Keydir kind) {
         if (kind == Keydir.CHRONICLE) {
@@ -51,11 +51,11 @@ final class KeydirHandle {
         }
     }
 
-    KeydirMaker<?> maker() {
-        return maker;
+    KeydirFactory<?> factory() {
+        return factory;
     }
 
-    /** Frees all memory; no keydir of this handle may be used any more. */
+    /** Frees all memory. The keydirs must no longer be in use. */
     void close() {
         close.run();
     }

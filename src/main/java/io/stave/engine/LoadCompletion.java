@@ -7,7 +7,7 @@ import io.stave.engine.recovery.Recovery;
 import java.io.IOException;
 import java.util.List;
 
-/** The end of a recovery whose keydir was loaded in the background: what a small store does during the open. */
+/** Finishes recovery after a background keydir load. A small store performs these steps during the open. */
 final class LoadCompletion implements KeydirLoad.Observer {
 
     private final StoreComponents store;
@@ -22,22 +22,22 @@ final class LoadCompletion implements KeydirLoad.Observer {
     @Override
     public void filled() throws IOException {
         if (store.health.failed()) {
-            return; // a store that has stopped changes no file (I8)
+            return; // a failed store must not modify any file (I8)
         }
         for (ListedSegment segment : recovered.manifest().segments()) {
             if (!store.closed) {
                 Recovery.trim(store.directory, recovered.manifest().storeId(), segment);
             }
         }
-        orphanedBlobs = recovered.blobs().take();
+        orphanedBlobs = recovered.blobs().reconcile();
     }
 
     @Override
     public void completed(List<ListedSegment> withoutHint) {
-        store.sealer.tidyUp(List.of(), withoutHint);
+        store.sealer.cleanUpAfterOpen(List.of(), withoutHint);
         if (!orphanedBlobs.isEmpty()) {
-            // A write during the load may have replaced the last reference. It must be durable before the blob goes,
-            // and a snapshot may still need the blob.
+            // A write during the load may have replaced a blob's last reference. That write must be durable before the
+            // blob is deleted, and a snapshot may still need the blob.
             store.writeQueue.force();
             orphanedBlobs.forEach(id -> store.snapshots.releaseBlob(0, () -> store.blobs.delete(id)));
         }

@@ -22,8 +22,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/** A store that is open for reading only: calls {@link SecondaryStore} and translates failures. */
-public final class ReadOnlyEngine extends ReadCalls implements ReadOnlyStave {
+/**
+ * The implementation of {@link ReadOnlyStave}. It delegates to {@link SecondaryStore} and translates I/O exceptions.
+ */
+public final class ReadOnlyEngine extends AbstractStoreReader implements ReadOnlyStave {
 
     private final SecondaryStore store;
     private final Path path;
@@ -34,7 +36,7 @@ public final class ReadOnlyEngine extends ReadCalls implements ReadOnlyStave {
         this.path = path;
     }
 
-    /** Opens the store in {@code path} as {@link Stave#openReadOnly(Path, Options)} says. */
+    /** Implements {@link Stave#openReadOnly(Path, Options)}. */
     public static ReadOnlyStave open(Path path, Options options) {
         StoreDirectory directory;
         try {
@@ -46,9 +48,9 @@ public final class ReadOnlyEngine extends ReadCalls implements ReadOnlyStave {
     }
 
     /**
-     * Opens the store in {@code directory}, which it closes when it is closed.
+     * Opens the store in {@code directory}. Closing the store closes the directory.
      *
-     * @param inline whether background work runs on the threads of the callers, which makes a simulation deterministic
+     * @param inline whether background work runs on the calling threads, which makes simulations deterministic
      */
     public static ReadOnlyStave open(StoreDirectory directory, Options options, boolean inline) {
         return open(directory, options, inline, KeydirLoad.EAGER_KEYS);
@@ -62,7 +64,7 @@ public final class ReadOnlyEngine extends ReadCalls implements ReadOnlyStave {
         } catch (IOException e) {
             throw failed("opening", path, e);
         } catch (UncheckedIOException e) {
-            // There is no memory for the keydir.
+            // The keydir could not be allocated.
             throw failed("opening", path, Objects.requireNonNull(e.getCause()));
         }
     }
@@ -128,7 +130,7 @@ public final class ReadOnlyEngine extends ReadCalls implements ReadOnlyStave {
         } catch (IOException e) {
             throw failed("closing", path, e);
         } finally {
-            endRanges();
+            closeRanges();
         }
     }
 }

@@ -7,28 +7,28 @@ import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** Closes a store, once: ends all background work, makes everything durable and listed, and frees all resources. */
+/** Shuts a store down in order: stops background work, syncs and seals the log, and frees all resources. */
 public final class StoreCloser {
 
     private final StoreComponents components;
     private final ReentrantLock lock = new ReentrantLock();
 
-    /** Whether all background work has ended. Guarded by the lock. */
-    private boolean ended;
+    /** Whether all background work has stopped. Guarded by the lock. */
+    private boolean stopped;
 
     public StoreCloser(StoreComponents components) {
         this.components = components;
     }
 
     /**
-     * Closes the store. If something cannot be made durable, that is reported after everything was freed; the next open
-     * recovers. Only if an {@code Error} keeps a component from ending is nothing freed, because that component may
-     * still use it; another close continues there.
+     * Closes the store. A failure to make data durable is thrown after all resources are freed, and the next open
+     * recovers from it. If an {@code Error} prevents a component from stopping, nothing is freed, since that component
+     * may still be using it. Calling this again resumes from there.
      */
     public void close() throws IOException {
         if (components.writeQueue.inCallback() || components.events.isCurrentThread()) {
-            // Another thread that is closing the store waits for callbacks and listeners, so these must not wait for
-            // it.
+            // A thread that is already closing the store waits for callbacks and listeners, so blocking here would
+            // deadlock.
             if (!lock.tryLock()) {
                 return;
             }
@@ -36,11 +36,11 @@ public final class StoreCloser {
             lock.lock();
         }
         try {
-            if (!ended) {
+            if (!stopped) {
 
                 components.closed = true;
-                endWork();
-                ended = true;
+                stopWriters();
+                stopped = true;
                 closeComponents();
             }
         } finally {
@@ -53,12 +53,12 @@ public final class StoreCloser {
         try {
             settle();
         } catch (RuntimeException | Error e) {
-            // There may have been no memory. Lock and mappings must be released all the same.
+            // Possibly out of memory. The lock and the mappings must still be released.
             failure = e;
         }
         components.sealer.close();
         failure = failure == null ? unreportedFailure() : failure;
-        endReads();
+        stopReads();
         components.events.close();
         boolean readersLeft = components.reclaimer.close();
         if (!readersLeft) {
@@ -80,22 +80,22 @@ public final class StoreCloser {
         }
     }
 
-    /** Ends what runs already and frees everything, because the open has failed. Writes nothing. */
+    /** Stops whatever has started and frees all resources after a failed open. Writes nothing. */
     void abandon(Throwable cause) {
         components.closed = true;
         try {
-            endWork();
+            stopWriters();
             components.sealer.close();
-            endReads();
+            stopReads();
             releaseResources(components.reclaimer.close());
         } catch (IOException | RuntimeException | Error e) {
             cause.addSuppressed(e);
         }
     }
 
-    /** Ends everything that writes, except for the sealer, which is still needed. */
-    private void endWork() {
-        components.sealer.leaveMissingHints(); // first, because others wait for the sealer
+    /** Stops all writers except the sealer, which is still needed. */
+    private void stopWriters() {
+        components.sealer.stopRebuildingHints(); // first, because other components wait for the sealer
         components.load.cancel();
         components.blobs.close();
         components.checkpoints.close();
@@ -108,15 +108,13 @@ public final class StoreCloser {
         components.manifestEditor.ignoreFollowers();
     }
 
-    private void endReads() {
+    private void stopReads() {
         components.snapshots.close();
         components.reads.close();
-        components.news.changed(); // who waits for changes notices the close
+        components.changeSignal.changed(); // wakes change feed readers so that they see the close
     }
 
-    /**
-     * Forces and seals everything, and gives reserved sequences back. A store that has stopped is left as it is (I8).
-     */
+    /** Syncs and seals the log, and releases unused reserved sequences. A failed store is left untouched (I8). */
     private void settle() {
         if (components.health.failed()) {
             return;
@@ -125,7 +123,7 @@ public final class StoreCloser {
         components.liveBlobs.takeUnreferenced().forEach(components::removeBlob);
         components.log.end();
         if (components.sealer.await() != null) {
-            components.storeLog.debug("closed with segments that could not be sealed: the next open does it", null);
+            components.storeLog.debug("closed with unsealed segments; the next open will seal them", null);
         }
         if (components.health.failed()) {
             return;
@@ -136,18 +134,18 @@ public final class StoreCloser {
         components.space.refill();
     }
 
-    /** Installs the last MANIFEST. Without space for it nothing is lost: the reserved sequences stay unused. */
+    /** Installs the final MANIFEST. A full disk is harmless here: the reserved sequences are just skipped. */
     private void closeCleanly() {
         try {
             components.manifestEditor.closeCleanly(components.writeQueue.lastSequence());
         } catch (StoreFullException e) {
-            components.storeLog.debug("no space to give reserved versions back", e);
+            components.storeLog.debug("no disk space to release the reserved versions", e);
         }
     }
 
     /**
-     * What stopped the store, if no caller has got the failure: it may have happened in the background during the
-     * close.
+     * Returns the failure that stopped the store if no caller has seen it yet, as when it occurred in the background
+     * during the close.
      */
     private @Nullable RuntimeException unreportedFailure() {
         try {
@@ -159,8 +157,7 @@ public final class StoreCloser {
     }
 
     /**
-     * Frees memory if no reader can be using it any more, and closes files, lock and directory, also if that fails for
-     * one of them.
+     * Frees memory if all readers have left. Closes the files, and releases the lock and the directory even on failure.
      */
     private void releaseResources(boolean readersLeft) throws IOException {
         try (components.directory;
@@ -168,7 +165,7 @@ public final class StoreCloser {
             if (readersLeft) {
                 components.segments.all().forEach(segment -> segment.mapping().release());
                 components.keydir.close();
-                boolean unused = components.reclaimer.close(); // the tables that the keydir has just retired
+                boolean unused = components.reclaimer.close(); // frees the tables that the keydir just retired
                 components.keydirHandle.close();
             }
             components.log.close();

@@ -23,7 +23,7 @@ import io.stave.engine.disk.WriteController;
 import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.log.ActiveLog;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.log.Sealer;
@@ -56,26 +56,26 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The components of one open store and how they are connected. {@link StoreOpener} makes one, {@link StoreCloser} ends
- * it.
+ * Creates and wires the components of an open store. {@link StoreOpener} builds an instance, and {@link StoreCloser}
+ * shuts it down.
  *
  * <pre>
  *   reads ────────────────▶ keydir ◀── publish ── groupCommit ◀── writeQueue ◀── callers
  *     │                                              │
- *     └──▶ segments (mapped) ◀── append, force ───── log ──rolled──▶ sealer ──▶ hints, manifestEditor
+ *     └──▶ segments (mapped) ◀── append, fsync ───── log ──rolled──▶ sealer ──▶ hints, manifestEditor
  *                 ▲                                                                        ▲
- *                 └───────── copies, repoint, retire ── merger ────────────────────────────┘
+ *                 └───────── copy, repoint, retire ──── merger ────────────────────────────┘
  *                                                       ▲
- *                        sealed, garbage ─▶ backgroundMerge ─▶ controller ──slows down──▶ groupCommit
+ *                        sealed, garbage ─▶ backgroundMerge ─▶ controller ──throttles───▶ groupCommit
  * </pre>
  */
 public final class StoreComponents {
 
-    /** The longest pause between two sweeps of expired values, for a system clock. */
-    private static final long LONGEST_SWEEP_PAUSE_MILLIS = TimeUnit.MINUTES.toMillis(1);
+    /** The maximum interval between expiry sweeps with the system clock. */
+    private static final long MAX_SWEEP_INTERVAL_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-    /** The same for a clock of the user, which may jump at any time. */
-    private static final long LONGEST_PAUSE_OF_OTHER_CLOCKS_MILLIS = TimeUnit.SECONDS.toMillis(1);
+    /** The maximum interval with a custom clock, which may jump at any time. */
+    private static final long MAX_CUSTOM_CLOCK_SWEEP_INTERVAL_MILLIS = TimeUnit.SECONDS.toMillis(1);
 
     final StoreDirectory directory;
 
@@ -95,7 +95,7 @@ public final class StoreComponents {
     final ManifestEditor manifestEditor;
     final LiveSegments segments;
     final LiveBlobs liveBlobs;
-    final Keydir keydir;
+    final KeyDirectory keydir;
     public final KeydirLoad load;
     private final KeydirUpdater keydirUpdater;
     final KeydirHandle keydirHandle;
@@ -107,13 +107,13 @@ public final class StoreComponents {
     final BackgroundMerge backgroundMerge;
     final PeriodicSync periodicSync;
     private final Counters counters = new Counters();
-    final ChangeSignal news = new ChangeSignal();
+    final ChangeSignal changeSignal = new ChangeSignal();
     final StoreChanges.Store changes;
     private final StatsReport report;
     private final HealthReport healthReport;
     final StatsFile statsFile;
 
-    /** Whether a close has begun; set by {@link StoreCloser}. */
+    /** Set by {@link StoreCloser} when a close begins. */
     volatile boolean closed;
 
     /** Creates the components of a store that was recovered under {@code lock}. */
@@ -135,7 +135,7 @@ public final class StoreComponents {
         this.clock = ExpiryClock.of(options.clock());
         SegmentSizing sizing =
                 new SegmentSizing(segments, options.mergePolicy(), options.segmentLength(), reserve.volumeBytes());
-        this.space = new DiskSpace(directory, segments, sizing, reserve, this::refused, events);
+        this.space = new DiskSpace(directory, segments, sizing, reserve, this::onDiskFull, events);
         this.manifestEditor = new ManifestEditor(
                 directory,
                 health,
@@ -156,7 +156,7 @@ public final class StoreComponents {
                 events,
                 new BlobFiles(directory, events, false));
         this.reads = new ReadPath(reading, counters, latency);
-        HintBuilder hints = new HintBuilder(directory, recovered.hash(), keydirHandle.maker());
+        HintBuilder hints = new HintBuilder(directory, recovered.hash(), keydirHandle.factory());
         WriteContext writing = new WriteContext(
                 directory,
                 manifestEditor,
@@ -172,10 +172,10 @@ public final class StoreComponents {
                 counters,
                 events,
                 mapping -> reclaimer.retire(mapping::release),
-                news,
+                changeSignal,
                 inline);
         SegmentHints segmentHints = new SegmentHints(writing);
-        this.sealer = new Sealer(writing, segmentHints, this::sealed);
+        this.sealer = new Sealer(writing, segmentHints, this::onSegmentSealed);
         this.log = new ActiveLog(writing, options.segmentLength(), segmentHints, sealer);
         this.periodicSync = new PeriodicSync(log, this::appendSyncMarker, writing);
         this.snapshots =
@@ -200,7 +200,8 @@ public final class StoreComponents {
                 writing, options, merger, inputs, controller, limiter, NanoClock.SYSTEM, this::sweep);
         this.changes = new StoreChanges.Store(
                 manifestEditor.storeId(),
-                new OwnChanges(reads, snapshots::published, log, writeQueue::force, manifestEditor, news, health),
+                new WriterChangeSource(
+                        reads, snapshots::published, log, writeQueue::force, manifestEditor, changeSignal, health),
                 reads,
                 reading.hash(),
                 reading.blobs(),
@@ -209,12 +210,12 @@ public final class StoreComponents {
         this.report = new StatsReport(counters, load::report);
         this.healthReport = new HealthReport(directory.path(), health, space, segments);
         this.statsFile = new StatsFile(
-                directory, () -> load.isComplete() ? stats() : null, space::roomForAdvice, health, inline);
+                directory, () -> load.isComplete() ? stats() : null, space::roomForOptionalFile, health, inline);
     }
 
     /**
-     * The id only has to differ between copies of a store, and a {@code SecureRandom} would slow down each open. An
-     * inline store must repeat a run byte for byte, so there it depends on the store's clock.
+     * The id only has to differ between copies of a store, and a {@code SecureRandom} would slow down every open. An
+     * inline store must be reproducible byte for byte, so it derives the id from the store's clock.
      */
     private long epochId(boolean inline, long generation) {
         return inline
@@ -222,23 +223,23 @@ public final class StoreComponents {
                 : ThreadLocalRandom.current().nextLong() ^ System.nanoTime();
     }
 
-    /** Removes expired keys; returns the nanoseconds after which to do so again. */
+    /** Removes expired keys, and returns the delay until the next sweep in nanoseconds. */
     private long sweep() {
-        load.await(); // holds back the merge thread, which sweeps before it plans
+        load.await(); // this also holds back merges, since the merge thread sweeps before it plans
         long next = sweeper.sweep();
         if (liveBlobs.anyUnreferenced() && !health.failed()) {
-            // Large values have expired: the leader deletes their blobs after a force.
+            // Blobs have expired. The write leader deletes their files after an fsync.
             writeQueue.force();
         }
         if (next == Segment.NO_EXPIRY) {
-            return Worker.NOT_BEFORE_WOKEN;
+            return Worker.UNTIL_WOKEN;
         }
-        // No longer than this, because the clock may jump, and new values may expire earlier.
-        long longest = clock.guarded() ? LONGEST_SWEEP_PAUSE_MILLIS : LONGEST_PAUSE_OF_OTHER_CLOCKS_MILLIS;
+        // Cap the delay, because the clock may jump and new values may expire sooner.
+        long longest = clock.guarded() ? MAX_SWEEP_INTERVAL_MILLIS : MAX_CUSTOM_CLOCK_SWEEP_INTERVAL_MILLIS;
         return TimeUnit.MILLISECONDS.toNanos(pause(next, clock.forDropping(), longest));
     }
 
-    /** The milliseconds from {@code now} until {@code next}: at least one, and no more than {@code longest}. */
+    /** Returns the milliseconds from {@code now} to {@code next}, clamped to [1, {@code longest}]. */
     public static long pause(long next, long now, long longest) {
         long latest = now + Math.min(longest, Long.MAX_VALUE - Math.max(0, now));
         return Math.max(1, Math.min(next, latest) - now);
@@ -249,19 +250,19 @@ public final class StoreComponents {
     }
 
     /** Called by the sealer after each segment. */
-    private void sealed() {
+    private void onSegmentSealed() {
         if (!merger.running()) {
             space.refill();
         }
         backgroundMerge.wake();
     }
 
-    /** Called when an append was refused for lack of space. */
-    private void refused() {
+    /** Called when an append is rejected for lack of disk space. */
+    private void onDiskFull() {
         backgroundMerge.wake();
     }
 
-    /** Deletes a blob to which nothing refers any more, once that is forced and no snapshot needs it. */
+    /** Deletes an unreferenced blob once no snapshot needs it. The write that dropped the reference must be durable. */
     void removeBlob(BlobReference blob) {
         snapshots.releaseBlob(blob.length(), () -> blobs.delete(blob.id()));
     }

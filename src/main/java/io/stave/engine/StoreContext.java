@@ -10,9 +10,9 @@ import io.stave.engine.segments.ReaderEpoch;
 import io.stave.engine.segments.Reclaimer;
 
 /**
- * What a store has before it is recovered.
+ * The dependencies of a store that exist before recovery runs.
  *
- * @param inline whether background work runs on the threads of the callers, which makes a simulation deterministic
+ * @param inline whether background work runs on the calling threads, which makes simulations deterministic
  */
 record StoreContext(
         StoreDirectory directory,
@@ -35,6 +35,6 @@ record StoreContext(
     }
 
     KeydirLoad.Settings loadSettings() {
-        return new KeydirLoad.Settings(keydirHandle.maker(), reclaimer::retire, inline, eagerKeys);
+        return new KeydirLoad.Settings(keydirHandle.factory(), reclaimer::retire, inline, eagerKeys);
     }
 }

@@ -16,15 +16,12 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Opens a store: takes the lock, recovers what the last process has left, creates and connects the components, and
- * starts the background work.
- */
+/** Opens a store: acquires the lock, runs recovery, wires the components, and starts background work. */
 public final class StoreOpener {
 
     private StoreOpener() {}
 
-    /** Opens the store; after a failure nothing stays open or locked. */
+    /** Opens the store. On failure, nothing is left open or locked. */
     public static StoreComponents open(StoreDirectory directory, Options options, boolean inline) throws IOException {
         return open(directory, options, inline, KeydirLoad.EAGER_KEYS);
     }
@@ -61,12 +58,12 @@ public final class StoreOpener {
             components = new StoreComponents(context, lock, reserve, recovered);
             start(components, recovered);
             if (context.options().keepChanges() != null) {
-                components.changes.source().follow(); // says so to readers in other processes
+                components.changes.source().follow(); // records retention in the MANIFEST for read-only stores
             }
             return components;
         } catch (IOException | RuntimeException | Error e) {
             if (components == null) {
-                giveBack(context, lock, e);
+                releaseAfterFailure(context, lock, e);
             } else {
                 new StoreCloser(components).abandon(e);
             }
@@ -87,16 +84,18 @@ public final class StoreOpener {
         } catch (OutOfMemoryError e) {
             if (options.keydir() == Keydir.CHRONICLE) {
                 throw new KeydirUnavailableException(
-                        "The keys of this store do not fit: " + e.getMessage() + ". Give the process more memory.", e);
+                        "The keys of this store do not fit in memory: " + e.getMessage()
+                                + ". Give the process more memory.",
+                        e);
             }
             throw e;
         }
     }
 
-    /** Begins what runs in the background. */
+    /** Starts background work. */
     private static void start(StoreComponents components, Recovery.Recovered recovered) {
         components.space.refill();
-        components.sealer.tidyUp(recovered.left(), recovered.withoutHint());
+        components.sealer.cleanUpAfterOpen(recovered.left(), recovered.withoutHint());
         components.load.start(new LoadCompletion(components, recovered));
         boolean deferred = components.load.isDeferred();
         if (!deferred) {
@@ -111,7 +110,7 @@ public final class StoreOpener {
         }
     }
 
-    private static void giveBack(StoreContext context, @Nullable StoreLock lock, Throwable cause) {
+    private static void releaseAfterFailure(StoreContext context, @Nullable StoreLock lock, Throwable cause) {
         StoreDirectory directory = context.directory();
         try (directory;
                 lock) {

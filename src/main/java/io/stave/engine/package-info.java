@@ -1,6 +1,7 @@
 /**
- * The engine: {@link io.stave.engine.Engine} is a store open for writing, {@link io.stave.engine.ReadOnlyEngine} one
- * open for reading. {@link io.stave.engine.StoreComponents} connects the parts; each package below has one job.
+ * The Bitcask storage engine. {@link io.stave.engine.Engine} implements a writable store and
+ * {@link io.stave.engine.ReadOnlyEngine} a read-only one. Start with {@link io.stave.engine.StoreComponents}, which
+ * shows how the subpackages fit together.
  */
 @NullMarked
 package io.stave.engine;

@@ -18,32 +18,31 @@ import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
 
 /**
- * Registers meters over the figures of one store, and remembers them. Of a closed store gauges are not a number, and
- * counters stay where they were.
+ * Registers and tracks the meters of one store. Once the store is closed, gauges report NaN and counters keep their
+ * last value.
  */
 final class MeterList {
 
     private static final double NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final MeterRegistry registry;
-    private final LatestFigures figures;
+    private final StatsCache statsCache;
     private final Tags tags;
     private final List<Meter> meters = new ArrayList<>();
 
-    MeterList(MeterRegistry registry, LatestFigures figures, Tags tags) {
+    MeterList(MeterRegistry registry, StatsCache figures, Tags tags) {
         this.registry = registry;
-        this.figures = figures;
+        this.statsCache = figures;
         this.tags = tags;
     }
 
-    /** What was registered so far. */
     List<Meter> meters() {
         return meters;
     }
 
     /**
-     * Registers a meter in the place of one of the same name and tags: a registry would else go on with that, which
-     * shows the store as it was before it was opened again.
+     * Registers a meter, replacing any with the same name and tags. The registry would otherwise keep the old meter,
+     * which reads the store instance from before a reopen.
      */
     private void register(Meter.Type type, String name, Tags how, Function<MeterRegistry, Meter> builder) {
         Meter unused = registry.removeByPreFilterId(new Meter.Id(name, how, null, null, type));
@@ -61,15 +60,15 @@ final class MeterList {
         });
     }
 
-    /** A figure that a closed store has as well. */
-    void rawGauge(String name, String unit, String description, ToDoubleFunction<LatestFigures.Taken> value) {
+    /** Registers a gauge that also has a value for a closed store. */
+    void rawGauge(String name, String unit, String description, ToDoubleFunction<StatsCache.StatsSample> value) {
         rawGauge(name, unit, description, tags, value);
     }
 
     private void rawGauge(
-            String name, String unit, String description, Tags how, ToDoubleFunction<LatestFigures.Taken> value) {
-        // Strong: a gauge that only the registry holds would otherwise be lost with its figures.
-        Gauge.Builder<?> gauge = Gauge.builder(name, figures, latest -> value.applyAsDouble(latest.get()))
+            String name, String unit, String description, Tags how, ToDoubleFunction<StatsCache.StatsSample> value) {
+        // Gauges hold their source weakly by default, and the registry may be its only owner.
+        Gauge.Builder<?> gauge = Gauge.builder(name, statsCache, latest -> value.applyAsDouble(latest.get()))
                 .baseUnit(unit.isEmpty() ? null : unit)
                 .description(description)
                 .tags(how)
@@ -77,15 +76,15 @@ final class MeterList {
         register(Meter.Type.GAUGE, name, how, gauge::register);
     }
 
-    /** Nanoseconds, shown in the registry's unit of time. */
+    /** Registers a gauge of nanoseconds, which is reported in the registry's time unit. */
     void timeGauge(String name, String description, ToDoubleFunction<Stats> nanos) {
         timeGauge(name, description, tags, nanos);
     }
 
     private void timeGauge(String name, String description, Tags how, ToDoubleFunction<Stats> nanos) {
-        ToDoubleFunction<LatestFigures.Taken> value = ifLive(nanos);
+        ToDoubleFunction<StatsCache.StatsSample> value = ifLive(nanos);
         TimeGauge.Builder<?> gauge = TimeGauge.builder(
-                        name, figures, TimeUnit.NANOSECONDS, latest -> value.applyAsDouble(latest.get()))
+                        name, statsCache, TimeUnit.NANOSECONDS, latest -> value.applyAsDouble(latest.get()))
                 .description(description)
                 .tags(how)
                 .strongReference(true);
@@ -94,26 +93,24 @@ final class MeterList {
 
     void counter(String name, String unit, String description, ToDoubleFunction<Stats> total, String... more) {
         Tags how = tags.and(more);
-        FunctionCounter.Builder<?> counter = FunctionCounter.builder(name, figures, latest -> lastKnown(latest, total))
+        FunctionCounter.Builder<?> counter = FunctionCounter.builder(
+                        name, statsCache, latest -> lastKnown(latest, total))
                 .baseUnit(unit)
                 .description(description)
                 .tags(how);
         register(Meter.Type.COUNTER, name, how, counter::register);
     }
 
-    /** Seconds that add up. */
+    /** Registers a counter of seconds from a total in nanoseconds. */
     void secondsCounter(String name, String description, ToLongFunction<Stats> nanos) {
         counter(name, "seconds", description, stats -> nanos.applyAsLong(stats) / NANOS_PER_SECOND);
     }
 
-    /**
-     * A distribution of times: how many there were and what they add up to, from which rates and means over any time
-     * follow; and what is known of single ones since the open.
-     */
+    /** Registers a timer with count and sum, plus gauges for the percentiles and the maximum since the open. */
     void timer(String name, String description, Function<Stats, Distribution> nanos) {
         FunctionTimer.Builder<?> timer = FunctionTimer.builder(
                         name,
-                        figures,
+                        statsCache,
                         latest -> (long)
                                 lastKnown(latest, stats -> nanos.apply(stats).count()),
                         latest -> lastKnown(latest, stats -> sum(nanos.apply(stats))),
@@ -121,21 +118,21 @@ final class MeterList {
                 .description(description)
                 .tags(tags);
         register(Meter.Type.TIMER, name, tags, timer::register);
-        String each = description + ", since the open; exceeds the true one by an eighth at most";
+        String each = description + ", since the store was opened; overestimates by at most 12.5%";
         timeGauge(name + ".percentile", "Percentile of: " + each, tags.and("phi", "0.5"), stats -> nanos.apply(stats)
                 .median());
         timeGauge(name + ".percentile", "Percentile of: " + each, tags.and("phi", "0.99"), stats -> nanos.apply(stats)
                 .p99());
-        timeGauge(name + ".max", "Largest of: " + each, tags, stats -> nanos.apply(stats)
+        timeGauge(name + ".max", "Maximum of: " + each, tags, stats -> nanos.apply(stats)
                 .max());
     }
 
-    /** The same of a distribution that is no time, without its count and sum. */
+    /** Registers percentile and maximum gauges for a distribution that is not a duration. */
     void percentiles(String name, String unit, String description, Function<Stats, Distribution> of) {
-        String each = description + ", since the open; exceeds the true one by an eighth at most";
+        String each = description + ", since the store was opened; overestimates by at most 12.5%";
         percentile(name, unit, each, "0.5", stats -> of.apply(stats).median());
         percentile(name, unit, each, "0.99", stats -> of.apply(stats).p99());
-        gauge(name + ".max", unit, "Largest of: " + each, stats -> of.apply(stats)
+        gauge(name + ".max", unit, "Maximum of: " + each, stats -> of.apply(stats)
                 .max());
     }
 
@@ -143,19 +140,19 @@ final class MeterList {
         rawGauge(name + ".percentile", unit, "Percentile of: " + each, tags.and("phi", phi), ifLive(value));
     }
 
-    /** The sum of all values: the mean is exact. */
+    /** Returns the sum of all values, derived from the exact mean. */
     static double sum(Distribution of) {
         return of.mean() * of.count();
     }
 
-    private static ToDoubleFunction<LatestFigures.Taken> ifLive(ToDoubleFunction<Stats> value) {
+    private static ToDoubleFunction<StatsCache.StatsSample> ifLive(ToDoubleFunction<Stats> value) {
         return taken -> {
             Stats stats = taken.stats();
             return taken.live() && stats != null ? value.applyAsDouble(stats) : Double.NaN;
         };
     }
 
-    private static double lastKnown(LatestFigures figures, ToDoubleFunction<Stats> value) {
+    private static double lastKnown(StatsCache figures, ToDoubleFunction<Stats> value) {
         Stats stats = figures.get().stats();
         return stats == null ? 0 : value.applyAsDouble(stats);
     }

@@ -25,49 +25,47 @@ import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The figures of a store, {@link StaveReader#stats()} and {@link Stave#health()}, as Micrometer meters named
- * {@code stave.*}.
+ * Publishes {@link StaveReader#stats()} and {@link Stave#health()} as Micrometer meters named {@code stave.*}.
  *
  * <pre>{@code
  * new StaveMetrics(store, "orders").bindTo(registry);
  * }</pre>
  *
- * <p>Each meter has a description, a base unit and the tag {@code store}. Nothing is counted twice: a meter reads what
- * the store has counted anyway, when it is scraped. However many meters are read, the store is asked at most once a
- * second, and it is asked on the thread that scrapes.
+ * <p>Each meter has a description, a base unit and the tag {@code store}. Meters only read counters that the store
+ * maintains anyway. The store is queried on the scraping thread, at most once per second regardless of how many meters
+ * are read.
  *
- * <p><b>Counters</b> are totals since the store was opened and start again with the next open. <b>Distributions</b> are
- * what can be said of them honestly: a count and an exact sum, which rates and means of any period follow from, and
- * gauges for the median, the 99th percentile and the largest since the open, which have no period and cannot be added
- * up over stores.
+ * <p><b>Counters</b> are totals since the store was opened, and reset on the next open. <b>Distributions</b> are
+ * published as a count and an exact sum, from which rates and means over any period can be derived, plus gauges for the
+ * median, 99th percentile and maximum. Those gauges cover the whole time since the open and cannot be aggregated across
+ * stores.
  *
- * <p><b>Of a closed store</b> {@code stave.live} and {@code stave.ready} are 0, counters stay where they were, and all
- * other gauges are not a number. {@link #close()} takes the meters out of their registries. As long as they are in one
- * the store object is reachable. Meters that are bound for a store which was opened again, with the same name, take the
- * place of the earlier ones, whether those are closed before, later or never.
+ * <p><b>After the store is closed,</b> {@code stave.live} and {@code stave.ready} are 0, counters keep their last
+ * value, and gauges of statistics are NaN. Registered meters keep the store object reachable until {@link #close()}
+ * removes them. Binding a reopened store under the same name replaces the earlier meters, regardless of whether or when
+ * their binder is closed.
  *
- * <p>Needs {@code io.micrometer:micrometer-core} 1.15 or newer, which Stave does not bring along. Any thread may call
- * any method.
+ * <p>Requires {@code io.micrometer:micrometer-core} 1.15 or later, which the application must provide. Thread-safe.
  *
  * @since 0.1
  */
 public final class StaveMetrics implements MeterBinder, AutoCloseable {
 
-    /** Held while meters are registered and removed: several of these may have the same names in one registry. */
-    private static final Object REGISTERING = new Object();
+    /** Serializes registration and removal across instances, which may use the same meter names in one registry. */
+    private static final Object REGISTRATION_LOCK = new Object();
 
-    private final LatestFigures figures;
+    private final StatsCache statsCache;
     private final boolean writable;
     private final Tags tags;
 
-    // Guarded by REGISTERING.
+    // Guarded by REGISTRATION_LOCK.
     private final List<Registered> registered = new ArrayList<>();
 
     private record Registered(MeterRegistry registry, List<Meter> meters) {
 
         /**
-         * Removes those that are still there. A registry removes by name and tags, and would take the ones that
-         * replaced them too.
+         * Removes only the meters that are still registered. A registry removes by name and tags, which would also hit
+         * their replacements.
          */
         void remove() {
             Set<Meter> present = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -77,36 +75,36 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
     }
 
     /**
-     * Of a store that is open for writing or for reading only; where it is the latter, what only a writer does is 0.
+     * Creates a binder for a writable or read-only store. For a read-only store, write metrics are 0.
      *
-     * @param store the store; it stays the caller's to close
-     * @param name value of the tag {@code store}, by which several stores in one registry are told apart
+     * @param store the store, which the caller remains responsible for closing
+     * @param name the value of the {@code store} tag, which distinguishes stores in one registry
      */
     public StaveMetrics(StaveReader store, String name) {
         this(store, name, Tags.empty());
     }
 
     /**
-     * The same with more tags.
+     * Creates a binder with additional tags.
      *
-     * @param store the store; it stays the caller's to close
-     * @param name value of the tag {@code store}, by which several stores in one registry are told apart
-     * @param more tags of all meters
+     * @param store the store, which the caller remains responsible for closing
+     * @param name the value of the {@code store} tag, which distinguishes stores in one registry
+     * @param more tags to add to every meter
      */
     public StaveMetrics(StaveReader store, String name, Iterable<Tag> more) {
         this(store, name, more, System::nanoTime);
     }
 
     /**
-     * Of several stores that serve as one, whose figures somebody brings together.
+     * Creates a binder for several stores whose statistics the caller aggregates.
      *
-     * @param stats the figures; null if no store is open
-     * @param health how the stores are
-     * @param name value of the tag {@code store}
+     * @param stats supplies the combined statistics, or null if no store is open
+     * @param health supplies the combined health
+     * @param name the value of the {@code store} tag
      * @since 0.2
      */
     public StaveMetrics(Supplier<@Nullable Stats> stats, Supplier<StoreHealth> health, String name) {
-        this.figures = new LatestFigures(
+        this.statsCache = new StatsCache(
                 Objects.requireNonNull(stats, "stats"), Objects.requireNonNull(health, "health"), System::nanoTime);
         this.writable = true;
         this.tags = Tags.of("store", Objects.requireNonNull(name, "name"));
@@ -115,8 +113,8 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
     StaveMetrics(StaveReader store, String name, Iterable<Tag> more, LongSupplier nanos) {
         Objects.requireNonNull(store, "store");
         this.writable = store instanceof Stave;
-        this.figures = new LatestFigures(
-                () -> statsIfOpen(store), store instanceof Stave writer ? writer::health : null, nanos);
+        this.statsCache =
+                new StatsCache(() -> statsIfOpen(store), store instanceof Stave writer ? writer::health : null, nanos);
         this.tags = Tags.of(more).and("store", Objects.requireNonNull(name, "name"));
     }
 
@@ -129,14 +127,14 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
     }
 
     /**
-     * Registers the meters, in as many registries as it is called with. They replace meters of the same names and tags.
+     * Registers the meters, replacing any with the same names and tags. May be called for several registries.
      *
-     * @param registry where to
+     * @param registry the registry to add them to
      */
     @Override
     public void bindTo(MeterRegistry registry) {
-        synchronized (REGISTERING) {
-            MeterList list = new MeterList(registry, figures, tags);
+        synchronized (REGISTRATION_LOCK) {
+            MeterList list = new MeterList(registry, statsCache, tags);
             space(list);
             memory(list);
             operations(list);
@@ -150,10 +148,10 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
         }
     }
 
-    /** Takes the meters out of all registries they were registered in. The store stays open. */
+    /** Removes the meters from all registries. Does not close the store. */
     @Override
     public void close() {
-        synchronized (REGISTERING) {
+        synchronized (REGISTRATION_LOCK) {
             registered.forEach(Registered::remove);
             registered.clear();
         }
@@ -162,11 +160,11 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
     private static void space(MeterList list) {
         bytes(list, "stave.space.disk", "Bytes in use in all segments", stats -> stats.space()
                 .diskBytes());
-        bytes(list, "stave.space.live", "Bytes of records that are the newest of their key", stats -> stats.space()
+        bytes(list, "stave.space.live", "Bytes of live records", stats -> stats.space()
                 .liveBytes());
         bytes(list, "stave.space.dead", "Bytes that a merge can reclaim", stats -> stats.space()
                 .deadBytes());
-        bytes(list, "stave.space.expired", "Dead bytes that are values which have expired", stats -> stats.space()
+        bytes(list, "stave.space.expired", "Dead bytes from expired values", stats -> stats.space()
                 .expiredBytes());
         bytes(list, "stave.space.tombstones", "Bytes of tombstones", stats -> stats.space()
                 .tombstoneBytes());
@@ -177,38 +175,41 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
                 "stave.space.pinned",
                 "Bytes of replaced segments that snapshots or reads still hold",
                 stats -> stats.space().pinnedBytes());
-        list.gauge("stave.space.amplification", "", "Bytes on disk for each live one", stats -> stats.space()
-                .amplification());
-        list.gauge("stave.blobs", "blobs", "Values in files of their own", stats -> stats.blobs()
+        list.gauge(
+                "stave.space.amplification",
+                "",
+                "Space amplification: bytes on disk per live byte",
+                stats -> stats.space().amplification());
+        list.gauge("stave.blobs", "blobs", "Values stored in blob files", stats -> stats.blobs()
                 .count());
-        bytes(list, "stave.blobs.live", "Bytes of values in files of their own", stats -> stats.blobs()
+        bytes(list, "stave.blobs.live", "Bytes of values stored in blob files", stats -> stats.blobs()
                 .bytes());
         bytes(
                 list,
                 "stave.blobs.pinned",
-                "Bytes of such values that no key has any more and that snapshots or checkpoints still hold",
+                "Bytes of unreferenced blobs that snapshots or checkpoints still hold",
                 stats -> stats.blobs().pinnedBytes());
         list.gauge("stave.segments", "segments", "Live segments", stats -> stats.segments()
                 .size());
         list.gauge(
                 "stave.damaged.segments",
                 "segments",
-                "Segments with a record that does not verify",
+                "Segments with a corrupt record",
                 stats -> stats.segments().stream().filter(SegmentStats::damaged).count());
     }
 
     private static void memory(MeterList list) {
         list.gauge("stave.keys", "keys", "Keys in the store", Stats::keys);
-        bytes(list, "stave.keydir.memory", "Memory of the keydir, outside the heap", stats -> stats.keydir()
+        bytes(list, "stave.keydir.memory", "Off-heap memory used by the keydir", stats -> stats.keydir()
                 .bytes());
-        list.gauge("stave.keydir.load", "", "Share of the keydir's slots that are taken", stats -> stats.keydir()
+        list.gauge("stave.keydir.load", "", "Load factor of the keydir", stats -> stats.keydir()
                 .load());
         list.gauge("stave.snapshots", "snapshots", "Open snapshots", stats -> stats.snapshots()
                 .open());
         list.timeGauge(
                 "stave.snapshots.oldest", "How long the oldest snapshot has been open", stats -> stats.snapshots()
                         .oldestNanos());
-        bytes(list, "stave.snapshots.undo", "Memory outside the heap that snapshots need", stats -> stats.snapshots()
+        bytes(list, "stave.snapshots.undo", "Off-heap memory used by snapshots", stats -> stats.snapshots()
                 .undoBytes());
     }
 
@@ -233,7 +234,7 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
                 .deletes());
         list.counter("stave.batches", BaseUnits.OPERATIONS, "Batches applied", stats -> stats.operations()
                 .batches());
-        bytes(list, "stave.async.pending", "Bytes of asynchronous writes under way", stats -> stats.operations()
+        bytes(list, "stave.async.pending", "Bytes of asynchronous writes in flight", stats -> stats.operations()
                 .asyncBytesInFlight());
     }
 
@@ -247,17 +248,17 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
                 "records",
                 "Records committed in groups",
                 stats -> MeterList.sum(stats.commits().groupRecords()));
-        list.percentiles("stave.group", "records", "records of a group", stats -> stats.commits()
+        list.percentiles("stave.group", "records", "records per group", stats -> stats.commits()
                 .groupRecords());
-        list.timer("stave.force", "Time that a force of a segment took", stats -> stats.commits()
+        list.timer("stave.force", "Latency of segment fsyncs", stats -> stats.commits()
                 .forceNanos());
         list.timeGauge(
                 "stave.backpressure.delay",
-                "How long the latest group of writes was held back for merging",
+                "How long the latest write group was stalled to let merges catch up",
                 stats -> stats.backPressure().delayNanos());
         list.secondsCounter(
                 "stave.backpressure.delayed",
-                "How long all groups of writes were held back for merging",
+                "Total time that writes were stalled to let merges catch up",
                 stats -> stats.backPressure().totalNanos());
     }
 
@@ -267,20 +268,18 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
         list.gauge(
                 "stave.merges.running",
                 "",
-                "Whether a merge is under way, 0 or 1",
+                "Whether a merge is running, 0 or 1",
                 stats -> stats.merges().running() ? 1 : 0);
         list.counter(
                 "stave.merge.read", BaseUnits.BYTES, "Bytes of segments that merges replaced", stats -> stats.merges()
                         .bytesRead());
         list.counter(
-                "stave.merge.written",
-                BaseUnits.BYTES,
-                "Bytes of segments that merges put in their place",
-                stats -> stats.merges().bytesWritten());
+                "stave.merge.written", BaseUnits.BYTES, "Bytes of segments that merges wrote", stats -> stats.merges()
+                        .bytesWritten());
         list.gauge(
                 "stave.write.amplification",
                 "",
-                "Bytes written, by merges too, for each that writes appended",
+                "Write amplification: bytes written, including by merges, per byte appended",
                 Stats::writeAmplification);
     }
 
@@ -290,13 +289,13 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
         list.timeGauge("stave.recovery.duration", "How long the open took", stats -> stats.recovery()
                 .duration()
                 .toNanos());
-        list.gauge("stave.recovery.cuts", "segments", "Torn tails that the open has cut off", stats -> stats.recovery()
+        list.gauge("stave.recovery.cuts", "segments", "Torn tails truncated during recovery", stats -> stats.recovery()
                 .cuts()
                 .size());
     }
 
-    /** Where there are several, whether all are. */
-    private static boolean isOpen(LatestFigures.Taken taken) {
+    /** For several stores, whether all of them are open. */
+    private static boolean isOpen(StatsCache.StatsSample taken) {
         StoreHealth health = taken.health();
         return taken.live() && (health == null || health.live());
     }
@@ -305,9 +304,10 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
         list.healthGauge(
                 "stave.ready",
                 "",
-                "Whether writes may be sent, 0 or 1: writable, disk headroom, last force succeeded",
+                "Whether the store is ready for writes, 0 or 1: writable, disk headroom, last fsync succeeded",
                 health -> health.ready() ? 1 : 0);
-        list.healthGauge("stave.writable", "", "Whether writes are taken, 0 or 1", health -> health.writable() ? 1 : 0);
+        list.healthGauge(
+                "stave.writable", "", "Whether writes are accepted, 0 or 1", health -> health.writable() ? 1 : 0);
         list.healthGauge(
                 "stave.disk.usable",
                 BaseUnits.BYTES,
@@ -316,7 +316,7 @@ public final class StaveMetrics implements MeterBinder, AutoCloseable {
         list.healthGauge(
                 "stave.disk.spare",
                 BaseUnits.BYTES,
-                "Bytes that puts may take before they are refused",
+                "Bytes available to puts before they are rejected",
                 health -> room(health, DiskRoom::spareBytes));
     }
 

@@ -1,6 +1,6 @@
 /**
- * The figures of a store as Micrometer meters: {@link io.stave.metrics.StaveMetrics}. The one package that needs
- * {@code io.micrometer:micrometer-core}, which Stave does not bring along.
+ * Micrometer integration: {@link io.stave.metrics.StaveMetrics} publishes a store's statistics as meters. Requires
+ * {@code io.micrometer:micrometer-core}, which the application must provide.
  */
 @NullMarked
 package io.stave.metrics;

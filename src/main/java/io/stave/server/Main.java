@@ -12,21 +12,21 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Properties;
 
-/** The command line with the commands of the server. */
+/** The entry point of the full distribution: the CLI plus the server commands. */
 public final class Main {
 
-    /** Time, level and message: one line an event. */
+    /** One line per event: time, level and message. */
     private static final String LOG_FORMAT = "%1$tFT%1$tT.%1$tL%1$tz %4$s %5$s%6$s%n";
 
     private Main() {}
 
     /**
-     * Runs a command and ends the process.
+     * Runs a command and exits.
      *
      * @param arguments the command line
      */
     public static void main(String[] arguments) {
-        AddressCache.shorten(); // before the first lookup of any name
+        AddressCache.shorten(); // before the first DNS lookup
         suppressUnsafeWarning();
         if (arguments.length > 0 && arguments[0].equals("serve")) {
             prepareLog(System.getProperties());
@@ -37,7 +37,7 @@ public final class Main {
         commands.put("cluster", ClusterCommand.class);
         commands.put("backup", BackupCommand.class);
         commands.put("follow", FollowCommand.class);
-        if (arguments.length > 0 && arguments[0].equals("import") && RedisImportCommand.isMeant(arguments)) {
+        if (arguments.length > 0 && arguments[0].equals("import") && RedisImportCommand.matches(arguments)) {
             commands.put("import", RedisImportCommand.class);
         }
         io.stave.cli.Main.main(arguments, commands);
@@ -64,9 +64,10 @@ public final class Main {
     /** Sets the logging defaults of a server, unless the operator has set them. */
     static void prepareLog(Properties system) {
         system.putIfAbsent("java.util.logging.SimpleFormatter.format", LOG_FORMAT);
-        // Without it Netty looks for a network card, and warns if a container has none; we have no use for the name.
+        // Otherwise Netty looks for a MAC address, and warns if a container has none. The id is unused.
         system.putIfAbsent("io.netty.machineId", "02:00:00:00:00:01");
-        // Nothing that logs by SLF4J says what the server does not, and SLF4J need not say that nobody listens.
+        // Libraries that use SLF4J log nothing that the server does not, so silence its warning about a missing
+        // provider.
         system.putIfAbsent("slf4j.internal.verbosity", "ERROR");
     }
 }

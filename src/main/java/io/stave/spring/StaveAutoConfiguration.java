@@ -22,18 +22,17 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /**
- * Opens the store that the property {@code stave.directory} names, as a bean {@link Stave} that is closed with the
- * application. Spring Boot finds this class by itself. It does nothing without that property, or if the application has
- * a bean with a store already.
+ * Spring Boot auto-configuration that opens the store in {@code stave.directory} as a {@link Stave} bean, and closes it
+ * with the application. It backs off if that property is missing or the application already defines a store bean.
  *
  * <ul>
  *   <li>{@code stave.durability} is {@code sync}, {@code os}, or an interval such as {@code 50ms}.
- *   <li>{@code stave.read-only=true} opens the store for reading, and the bean is a {@link ReadOnlyStave}.
- *   <li>All else is set by a bean {@link Options}, if the application has one.
+ *   <li>{@code stave.read-only=true} opens the store read-only, as a {@link ReadOnlyStave} bean.
+ *   <li>All other settings come from the application's {@link Options} bean, if there is one.
  * </ul>
  *
- * <p>With Spring Boot's actuator the health of the application includes that of the store, and its figures the meters
- * of {@link StaveMetrics}, with the tag {@code store=stave}.
+ * <p>With Spring Boot Actuator, the store contributes to the application's health, and {@link StaveMetrics} publishes
+ * its meters with the tag {@code store=stave}.
  *
  * @since 0.2
  */
@@ -44,7 +43,7 @@ public final class StaveAutoConfiguration {
 
     private static final String READ_ONLY = "stave.read-only";
 
-    /** Made by Spring. */
+    /** Called by Spring. */
     public StaveAutoConfiguration() {}
 
     @Bean
@@ -64,11 +63,11 @@ public final class StaveAutoConfiguration {
         return Stave.openReadOnly(path(directory), options.getIfAvailable(Options::defaults));
     }
 
-    /** An empty path is the working directory, and nobody who leaves out a value means that. */
+    /** Rejects an empty value, which would silently resolve to the working directory. */
     private static Path path(String directory) {
         if (directory.isBlank()) {
             throw new IllegalArgumentException(
-                    "stave.directory is empty: name the directory of the store, or leave the property out to have none");
+                    "stave.directory is empty: set it to the store's directory, or remove the property to run without a store");
         }
         return Path.of(directory);
     }
@@ -89,7 +88,7 @@ public final class StaveAutoConfiguration {
         }
     }
 
-    /** Where there is an actuator. */
+    /** Applies if Actuator is on the class path. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(HealthIndicator.class)
     static class HealthConfiguration {
@@ -102,7 +101,7 @@ public final class StaveAutoConfiguration {
         }
     }
 
-    /** Where there is Micrometer: the actuator binds every bean like this one to its registries. */
+    /** Applies if Micrometer is on the class path. Actuator binds every {@code MeterBinder} bean to its registries. */
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterBinder.class)
     static class MetricsConfiguration {

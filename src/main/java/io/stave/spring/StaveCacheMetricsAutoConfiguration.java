@@ -10,8 +10,8 @@ import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.Bean;
 
 /**
- * Binds {@link StaveCacheMetrics} for every {@link SpringCacheManager} bean to the application's meter registry, if it
- * has one. Spring Boot finds this class by itself, whoever opened the store.
+ * Spring Boot auto-configuration that binds {@link StaveCacheMetrics} for every {@link SpringCacheManager} bean to the
+ * application's meter registry, if there is one. It applies regardless of how the store was opened.
  *
  * @since 0.4
  */

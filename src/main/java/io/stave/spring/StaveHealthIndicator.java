@@ -7,11 +7,12 @@ import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
 /**
- * What {@link Stave#health()} says, for Spring Boot's actuator: {@code UP} if writes may be sent to the store,
- * {@code OUT_OF_SERVICE} if only reads are answered, and {@code DOWN} if it is closed. Details are the space left on
- * the disk, and what is wrong with what to do.
+ * Reports {@link Stave#health()} to Spring Boot Actuator: {@code UP} if the store is ready for writes,
+ * {@code OUT_OF_SERVICE} if it is open but not ready, and {@code DOWN} if it is closed. The details include the free
+ * disk space and any problems, with suggested fixes.
  *
- * <p>{@link StaveAutoConfiguration} makes one for the store that it opens. For others, make a bean of this class.
+ * <p>{@link StaveAutoConfiguration} registers one for the store that it opens. For other stores, declare a bean of this
+ * class.
  *
  * @since 0.2
  */
@@ -20,9 +21,9 @@ public final class StaveHealthIndicator implements HealthIndicator {
     private final Stave store;
 
     /**
-     * For one store.
+     * Creates a health indicator for a store.
      *
-     * @param store the store; it stays the caller's to close
+     * @param store the store, which the caller remains responsible for closing
      */
     public StaveHealthIndicator(Stave store) {
         this.store = Objects.requireNonNull(store, "store");

@@ -1,7 +1,6 @@
 /**
- * A store as a bean of an application with Spring Boot, with its health and its meters:
- * {@link io.stave.spring.StaveAutoConfiguration}. The one package that needs Spring Boot, from 4.0 on, which Stave does
- * not bring along.
+ * Spring Boot integration: {@link io.stave.spring.StaveAutoConfiguration} provides a store bean with a health indicator
+ * and metrics. Requires Spring Boot 4.0 or later, which the application must provide.
  */
 @NullMarked
 package io.stave.spring;

@@ -35,7 +35,7 @@ class AccessExpiryTest {
     }
 
     @Test
-    void aReadWithinTheMarginMovesTheDeadlineWithoutRewritingTheValue() {
+    void readWithinMarginExtendsDeadlineWithoutRewrite() {
         StoredEntry before = entry();
         space.extend(key, before, Duration.ofMinutes(90));
         space = openSpace();
@@ -45,20 +45,20 @@ class AccessExpiryTest {
     }
 
     @Test
-    void aReadBeyondTheMarginKeepsTheValueForTheWholeDuration() {
+    void readBeyondMarginKeepsValueForFullDuration() {
         space.extend(key, entry(), Duration.ofDays(1));
         assertTrue(entry().deadline() > System.currentTimeMillis() + 23 * HOUR.toMillis());
         assertTrue(entry().expiry() >= entry().deadline());
     }
 
     @Test
-    void anEntryPastItsDeadlineIsAMissAlthoughItsRecordLives() {
+    void entryPastDeadlineIsAMissWhileItsRecordIsLive() {
         space.extend(key, entry(), Duration.ZERO);
         assertNull(entry());
     }
 
     @Test
-    void aReadOfAnOlderValueDoesNotMoveTheDeadlineOfANewerOne() {
+    void staleReadDoesNotMoveDeadlineOfNewerValue() {
         StoredEntry older = entry();
         put();
         space.extend(key, older, Duration.ZERO);
@@ -66,7 +66,7 @@ class AccessExpiryTest {
     }
 
     @Test
-    void aReadDoesNotBringBackARemovedEntry() {
+    void readDoesNotResurrectRemovedEntry() {
         StoredEntry removed = entry();
         assertTrue(space.remove(key));
         space.extend(key, removed, Duration.ofDays(1));

@@ -175,7 +175,7 @@ class CacheKeysTest extends CacheFixture {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("unsafeKeys")
-    void aKeyThatDoesNotSurviveSerializationIsRefusedByName(Object unsafe) {
+    void keyThatChangesInSerializationIsRejected(Object unsafe) {
         for (Object key : List.of(unsafe, new SimpleKey("a", unsafe), List.of(unsafe))) {
             String message = assertThrows(IllegalArgumentException.class, () -> cache.put(key, "value"))
                     .getMessage();
@@ -195,7 +195,7 @@ class CacheKeysTest extends CacheFixture {
     }
 
     @Test
-    void anEvictionFindsAStoredKeyAfterAnotherKeyOfItsClassWasUsed() {
+    void evictFindsStoredKeyAfterOtherKeyOfSameClass() {
         Query nested = new Query(DayOfWeek.MONDAY, List.of(), new User("Ann", ""));
         cache.put(nested, "stale");
         restart();
@@ -214,7 +214,7 @@ class CacheKeysTest extends CacheFixture {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("changedKeys")
-    void aStoredKeyWhoseFieldsHaveChangedIsDropped(Pair keys) {
+    void storedKeyWhoseFieldsHaveChangedIsDropped(Pair keys) {
         CacheSpace space = (CacheSpace) cache.getNativeCache();
         // Renaming the class in the stream gives what an earlier version of the new class would have written.
         byte[] old = new String(space.key(keys.key).serialized(), StandardCharsets.ISO_8859_1)
@@ -229,7 +229,7 @@ class CacheKeysTest extends CacheFixture {
     }
 
     @Test
-    void aSortedCollectionWithACustomComparatorIsRefused() {
+    void sortedCollectionWithCustomComparatorIsRejected() {
         Set<String> set = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         Map<String, String> map = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         for (Object key : List.of(set, map, List.of(set), new Query(DayOfWeek.MONDAY, List.of(), map))) {
@@ -240,7 +240,7 @@ class CacheKeysTest extends CacheFixture {
     }
 
     @Test
-    void aCyclicKeyIsRefusedByName() {
+    void cyclicKeyIsRejected() {
         List<Object> list = new ArrayList<>();
         Query query = new Query(DayOfWeek.MONDAY, List.of(), list);
         list.add(query);

@@ -43,7 +43,7 @@ class CacheLoadingTest extends CacheFixture {
 
     @ParameterizedTest
     @EnumSource
-    void aChangeDuringALoadWins(Change change) {
+    void changeDuringALoadWins(Change change) {
         String loaded = cache.get("key", () -> {
             CompletableFuture.runAsync(() -> change.apply(cache)).join();
             return "stale";
@@ -54,7 +54,7 @@ class CacheLoadingTest extends CacheFixture {
 
     @ParameterizedTest
     @EnumSource
-    void aChangeWhileAFutureIsPendingWins(Change change) {
+    void changeWhileAFutureIsPendingWins(Change change) {
         CompletableFuture<String> source = new CompletableFuture<>();
         CompletableFuture<String> result = cache.retrieve("key", () -> source);
         change.apply(cache);
@@ -64,7 +64,7 @@ class CacheLoadingTest extends CacheFixture {
     }
 
     @Test
-    void aCallerAfterAnEvictionDoesNotJoinTheOlderLoad() {
+    void callerAfterAnEvictionDoesNotJoinTheOlderLoad() {
         CompletableFuture<String> older = new CompletableFuture<>();
         CompletableFuture<String> first = cache.retrieve("key", () -> older);
         cache.evict("key");
@@ -94,7 +94,7 @@ class CacheLoadingTest extends CacheFixture {
     }
 
     @Test
-    void aFailedLoadIsNotCachedAndDoesNotBlockTheNext() {
+    void failedLoadIsNotCachedAndDoesNotBlockTheNext() {
         RuntimeException failure = new IllegalStateException();
         assertTrue(cache.retrieve("key", () -> CompletableFuture.failedFuture(failure))
                 .isCompletedExceptionally());
@@ -114,31 +114,31 @@ class CacheLoadingTest extends CacheFixture {
     }
 
     @Test
-    void aNullResultIsCached() {
+    void nullResultIsCached() {
         assertNull(retrieve(null).getNow("pending"));
         assertNull(retrieve("other").getNow("pending"));
     }
 
     @Test
-    void aLoaderMayUseTheCache() {
+    void loaderMayUseTheCache() {
         assertEquals("ab", cache.get("key", () -> cache.get("key", () -> "a") + cache.get("other", () -> "b")));
     }
 
     @Test
-    void aLoadThatAllCallersGaveUpIsNotJoined() {
+    void loadCancelledByAllCallersIsNotJoined() {
         assertTrue(cache.retrieve("key", CompletableFuture::new).cancel(true));
         assertEquals("fresh", retrieve("fresh").getNow(null));
     }
 
     @Test
-    void aLoadIsNotAwaitedBeyondTheTimeToLive() {
+    void loadIsNotAwaitedBeyondTheTimeToLive() {
         restart(CacheOptions.defaults().timeToLive(Duration.ofMillis(20)));
         assertFalse(cache.retrieve("key", CompletableFuture::new).isDone());
         assertEquals("fresh", cache.get("key", () -> "fresh"));
     }
 
     @Test
-    void aSlowLoadThatWasReplacedStillFillsTheCache() {
+    void slowLoadThatWasReplacedStillFillsTheCache() {
         CompletableFuture<String> slow = new CompletableFuture<>();
         assertTrue(cache.retrieve("key", () -> slow).cancel(true));
         assertFalse(cache.retrieve("key", CompletableFuture::new).isDone());
@@ -147,18 +147,18 @@ class CacheLoadingTest extends CacheFixture {
     }
 
     @Test
-    void anAsynchronousLoaderMayAskForItsOwnKey() {
+    void asyncLoaderMayRequestItsOwnKey() {
         assertEquals("inner", cache.retrieve("key", () -> retrieve("inner")).getNow(null));
     }
 
     @Test
-    void aRefusedKeyFailsTheFuture() {
+    void rejectedKeyFailsTheFuture() {
         assertTrue(cache.retrieve(new Object()).isCompletedExceptionally());
         assertTrue(cache.retrieve(new Object(), CompletableFuture::new).isCompletedExceptionally());
     }
 
     @Test
-    void aFailedPutRemovesThePreviousValue() {
+    void failedPutRemovesThePreviousValue() {
         cache.put("key", "old");
         assertThrows(IllegalArgumentException.class, () -> cache.put("key", new Object()));
         assertNull(get("key"));

@@ -43,7 +43,7 @@ class CacheValuesTest extends CacheFixture {
     }
 
     @Test
-    void theClassThatIsNotSerializableIsNamed() {
+    void errorNamesTheNonSerializableClass() {
         for (Object value : List.of(new Connection(1), List.of(new Connection(1)))) {
             String message = assertThrows(IllegalArgumentException.class, () -> cache.put("key", value))
                     .getMessage();
@@ -65,7 +65,7 @@ class CacheValuesTest extends CacheFixture {
     }
 
     @Test
-    void aValueWhoseClassIsNoLongerAllowedIsAMissAndIsRemoved() {
+    void valueWhoseClassIsNoLongerAllowedIsAMissAndIsRemoved() {
         restart(CacheOptions.defaults().classes(Price.class.getName()));
         cache.put("key", new Price(1));
         restart();
@@ -74,7 +74,7 @@ class CacheValuesTest extends CacheFixture {
     }
 
     @Test
-    void aValueThatTheCodecRejectsIsLoadedAgain() {
+    void valueThatTheCodecRejectsIsLoadedAgain() {
         restart(CacheOptions.defaults().codec(versionedCodec(1)));
         cache.put("key", "version 1");
         restart(CacheOptions.defaults().codec(versionedCodec(2)));

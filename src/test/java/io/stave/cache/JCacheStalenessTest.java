@@ -66,7 +66,7 @@ class JCacheStalenessTest {
     }
 
     @Test
-    void aRemovalDuringLoadAllWins() throws Exception {
+    void removalDuringLoadAllWins() throws Exception {
         for (Runnable removal :
                 List.<Runnable>of(() -> cache.remove("key"), () -> cache.removeAll(Set.of("key")), cache::removeAll)) {
             loadAll(removal);
@@ -75,7 +75,7 @@ class JCacheStalenessTest {
     }
 
     @Test
-    void aPutDuringLoadAllWinsForItsKeyOnly() throws Exception {
+    void putDuringLoadAllWinsForItsKeyOnly() throws Exception {
         loadAll(() -> cache.put("key", "newer"));
         assertEquals("newer", cache.get("key"));
         loadAll(() -> cache.put("other", "newer"));
@@ -92,7 +92,7 @@ class JCacheStalenessTest {
     }
 
     @Test
-    void aFailedPutRemovesThePreviousValue() {
+    void failedPutRemovesThePreviousValue() {
         Object bad = new Object();
         for (Runnable put : List.<Runnable>of(
                 () -> cache.put("key", bad),

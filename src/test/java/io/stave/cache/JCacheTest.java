@@ -48,14 +48,14 @@ class JCacheTest {
 
     /** An application that embeds Stave, and has another provider, would have two and could choose none. */
     @Test
-    void theProviderIsFoundByItsNameAlone() {
+    void providerIsFoundOnlyByName() {
         assertFalse(ServiceLoader.load(CachingProvider.class).stream()
                 .anyMatch(found -> found.type().getName().startsWith("io.stave")));
         assertTrue(Caching.getCachingProvider(JCacheProvider.class.getName()) instanceof JCacheProvider);
     }
 
     @Test
-    void aPropertyThatCannotBeReadIsNamed() {
+    void errorNamesTheMalformedProperty() {
         try (JCacheProvider provider = new JCacheProvider()) {
             CacheManager manager = open(provider, "timeToLive", "2s");
             Exception refusal = assertThrows(
@@ -168,7 +168,7 @@ class JCacheTest {
     }
 
     @Test
-    void aValueLoadedBeforeAClearIsNotCached() {
+    void valueLoadedBeforeAClearIsNotCached() {
         RecordingLoader loader = new RecordingLoader();
         try (JCacheProvider provider = new JCacheProvider()) {
             Cache<Integer, String> cache = readThrough(provider, loader);
@@ -181,7 +181,7 @@ class JCacheTest {
     }
 
     @Test
-    void aRemovalDuringALoadIsAppliedAfterIt() throws InterruptedException {
+    void removalDuringALoadIsAppliedAfterIt() throws InterruptedException {
         RecordingLoader loader = new RecordingLoader();
         try (JCacheProvider provider = new JCacheProvider()) {
             Cache<Integer, String> cache = readThrough(provider, loader);

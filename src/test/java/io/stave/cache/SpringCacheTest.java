@@ -44,7 +44,7 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Spring's caches in a store. */
+/** Tests the Spring cache adapter. */
 class SpringCacheTest {
 
     @TempDir
@@ -121,7 +121,7 @@ class SpringCacheTest {
 
     /** Null is remembered, and equal arguments are one key. */
     @Test
-    void methodsAreAskedOnce() {
+    void cachedMethodRunsOnceAcrossRestarts() {
         Application.STORE.set(store);
         for (int start = 0; start < 2; start++) {
             try (var context = new AnnotationConfigApplicationContext(Application.class)) {
@@ -152,7 +152,7 @@ class SpringCacheTest {
 
     /** Each entry has 105 bytes: a tag and four for the key, a tag and 99 for the value. */
     @Test
-    void whatWasNotReadForLongestGoesFirst() {
+    void leastRecentlyUsedEntryIsEvictedFirst() {
         CacheOptions options = CacheOptions.defaults().maxBytes(3 * 105);
         SpringCacheManager caches = new SpringCacheManager(store, options);
         Cache cache = caches.getCache("cache");
@@ -178,7 +178,7 @@ class SpringCacheTest {
     }
 
     @Test
-    void oneThreadLoadsAndTheOthersWait() throws Exception {
+    void concurrentCallersShareOneLoad() throws Exception {
         Cache cache = cache(CacheOptions.defaults());
         AtomicInteger loads = new AtomicInteger();
         CountDownLatch loading = new CountDownLatch(1);
@@ -218,7 +218,7 @@ class SpringCacheTest {
 
     /** Two objects that are equal are written like one, and sets in one order. */
     @Test
-    void equalKeysAreOneKey() {
+    void equalKeysShareOneEntry() {
         Cache cache = cache(CacheOptions.defaults());
         Set<String> set = new HashSet<>(List.of("Aa", "BB", "c"));
         Set<String> same = new HashSet<>(1000);
@@ -235,7 +235,7 @@ class SpringCacheTest {
 
     /** Whoever can write the files could choose what is read. */
     @Test
-    void onlyClassesThatAreAllowedAreReadAndWritten() {
+    void onlyAllowedClassesAreReadAndWritten() {
         Price price = new Price("a", 1);
         Cache strict = cache(CacheOptions.defaults());
         IllegalArgumentException refused = assertThrows(IllegalArgumentException.class, () -> strict.put("key", price));
@@ -257,7 +257,7 @@ class SpringCacheTest {
 
     /** A cache never touches what the application has stored under the same name. */
     @Test
-    void clearLeavesTheKeySpaceOfThatNameAlone() {
+    void clearDoesNotAffectKeySpaceOfSameName() {
         store.space("cache").put(new byte[] {1}, new byte[] {1});
         Cache cache = cache(CacheOptions.defaults().maxBytes(1000));
         cache.put("key", "value");

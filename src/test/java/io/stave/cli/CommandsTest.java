@@ -10,7 +10,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.cli.terminal.Style;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.local.StandaloneService;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -25,10 +25,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands as a user runs them. */
+/** End-to-end tests of the CLI commands. */
 class CommandsTest {
 
-    private static final String NASTY = "\u001b[2J<img src=x>";
+    private static final String NEEDS_ESCAPING = "\u001b[2J<img src=x>";
 
     private static final Options MANUAL = Options.defaults().mergePolicy(MergePolicy.manual());
 
@@ -47,7 +47,7 @@ class CommandsTest {
             for (int i = 0; i < 20; i++) {
                 assertTrue(open.delete(bytes("key-" + i)) > 0);
             }
-            open.put(bytes(NASTY), bytes("nasty"));
+            open.put(bytes(NEEDS_ESCAPING), bytes("nasty"));
             open.put(bytes("token"), bytes("secret"), WriteOptions.defaults().timeToLive(Duration.ofDays(3)));
         }
     }
@@ -57,61 +57,63 @@ class CommandsTest {
     }
 
     @Test
-    void entriesOfAServerAreLeftToIt() {
+    void dataCommandsRejectServerStore() {
         Path served = directory.resolve("served");
-        LocalStore.open(served, Durability.OS, Map.of()).close();
-        for (Run run : List.of(
-                Run.of("put", served, "planet", "world"),
-                Run.of("delete", served, "planet"),
-                Run.of("get", served, "planet"))) {
+        StandaloneService.open(served, Durability.OS, Map.of()).close();
+        for (CommandResult run : List.of(
+                CommandResult.of("put", served, "planet", "world"),
+                CommandResult.of("delete", served, "planet"),
+                CommandResult.of("get", served, "planet"))) {
             assertEquals(1, run.code());
-            assertTrue(run.err().contains("the store of a server"), run.err());
+            assertTrue(run.err().contains("belongs to a server"), run.err());
         }
-        assertEquals(0, Run.of("merge", served).code());
+        assertEquals(0, CommandResult.of("merge", served).code());
     }
 
     @Test
-    void whatIsPutIsGotAndWhatIsDeletedIsGone() {
-        assertEquals(0, Run.of("put", store, "planet", "world").code());
-        assertEquals("world", Run.of("get", store, "planet").out());
-        assertEquals(0, Run.of("put", store, "--hex", "00ff", "0a").code());
-        assertEquals("\n", Run.of("get", store, "0x00ff").out());
-        assertEquals(0, Run.of("delete", store, "planet").code());
-        Run absent = Run.of("get", store, "planet");
+    void putGetAndDeleteRoundTrip() {
+        assertEquals(0, CommandResult.of("put", store, "planet", "world").code());
+        assertEquals("world", CommandResult.of("get", store, "planet").out());
+        assertEquals(0, CommandResult.of("put", store, "--hex", "00ff", "0a").code());
+        assertEquals("\n", CommandResult.of("get", store, "0x00ff").out());
+        assertEquals(0, CommandResult.of("delete", store, "planet").code());
+        CommandResult absent = CommandResult.of("get", store, "planet");
         assertEquals(1, absent.code());
-        assertTrue(absent.err().contains("there is no key planet"), absent.err());
-        assertEquals(1, Run.of("delete", store, "planet").code());
+        assertTrue(absent.err().contains("key not found: planet"), absent.err());
+        assertEquals(1, CommandResult.of("delete", store, "planet").code());
     }
 
     @Test
-    void allKeysWithAPrefixAreDeleted() {
+    void deleteByPrefixRemovesAllMatchingKeys() {
         for (String key : List.of("user/1", "user/2", "users")) {
-            assertEquals(0, Run.of("put", store, key, "value").code());
+            assertEquals(0, CommandResult.of("put", store, key, "value").code());
         }
         assertEquals(
-                "deleted 2 keys\n", Run.of("delete", "--prefix=user/", store).out());
-        assertEquals(1, Run.of("delete", "--prefix=user/", store).code());
-        assertEquals("value", Run.of("get", store, "users").out());
-        assertEquals(2, Run.of("delete", "--prefix=", store).code());
-        assertEquals(2, Run.of("delete", "--prefix=user", store, "users").code());
-        assertEquals(2, Run.of("delete", store).code());
-        assertEquals("value", Run.of("get", store, "users").out());
+                "deleted 2 keys\n",
+                CommandResult.of("delete", "--prefix=user/", store).out());
+        assertEquals(1, CommandResult.of("delete", "--prefix=user/", store).code());
+        assertEquals("value", CommandResult.of("get", store, "users").out());
+        assertEquals(2, CommandResult.of("delete", "--prefix=", store).code());
+        assertEquals(
+                2, CommandResult.of("delete", "--prefix=user", store, "users").code());
+        assertEquals(2, CommandResult.of("delete", store).code());
+        assertEquals("value", CommandResult.of("get", store, "users").out());
     }
 
     @Test
-    void aCheckpointIsRestored() throws IOException {
+    void checkpointCanBeRestored() throws IOException {
         Path checkpoint = directory.resolve("checkpoint");
         Path restored = directory.resolve("restored");
-        Run first = Run.of("checkpoint", store, checkpoint);
+        CommandResult first = CommandResult.of("checkpoint", store, checkpoint);
         assertEquals(0, first.code(), first.err());
         assertTrue(first.out().contains("0 unchanged"), first.out());
-        Run again = Run.of("checkpoint", "--json", store, checkpoint);
+        CommandResult again = CommandResult.of("checkpoint", "--json", store, checkpoint);
         assertTrue(again.out().contains("\"linked\" : 0"), again.out());
-        assertEquals(0, Run.of("restore", checkpoint, restored).code());
-        Run export = Run.of("export", store, "-");
+        assertEquals(0, CommandResult.of("restore", checkpoint, restored).code());
+        CommandResult export = CommandResult.of("export", store, "-");
         assertTrue(export.out().endsWith("{\"entries\":102}\n"), export.out());
-        assertEquals(export.out(), Run.of("export", restored).out());
-        Run over = Run.of("restore", checkpoint, restored);
+        assertEquals(export.out(), CommandResult.of("export", restored).out());
+        CommandResult over = CommandResult.of("restore", checkpoint, restored);
         assertEquals(2, over.code());
         assertTrue(over.err().contains("holds a store"), over.err());
         Path segment;
@@ -124,21 +126,21 @@ class CommandsTest {
             file.seek(100);
             file.write(there ^ 1);
         }
-        Run corrupt = Run.of("restore", restored, directory.resolve("none"));
+        CommandResult corrupt = CommandResult.of("restore", restored, directory.resolve("none"));
         assertEquals(3, corrupt.code(), corrupt.err());
         assertFalse(Files.exists(directory.resolve("none")));
     }
 
     @Test
-    void anExportImportedAndExportedAgainIsTheSame() throws IOException {
+    void exportImportRoundTripIsLossless() throws IOException {
         Path first = directory.resolve("first.jsonl");
         Path second = directory.resolve("second.jsonl");
         Path copy = directory.resolve("copy");
-        assertEquals(0, Run.of("put", store, "--hex", "ff00", "fe").code());
-        assertEquals(0, Run.of("export", store, first).code());
-        Run put = Run.of("import", "--create", copy, first);
+        assertEquals(0, CommandResult.of("put", store, "--hex", "ff00", "fe").code());
+        assertEquals(0, CommandResult.of("export", store, first).code());
+        CommandResult put = CommandResult.of("import", "--create", copy, first);
         assertEquals("put 103 entries\n", put.out(), put.err());
-        assertEquals(0, Run.of("export", copy, second).code());
+        assertEquals(0, CommandResult.of("export", copy, second).code());
         assertEquals(-1, Files.mismatch(first, second));
         String lines = Files.readString(first);
         assertTrue(
@@ -146,35 +148,35 @@ class CommandsTest {
     }
 
     @Test
-    void anExportThatWasCutOffIsNoticed() throws IOException {
+    void truncatedExportIsDetected() throws IOException {
         Path export = directory.resolve("export.jsonl");
-        assertEquals(0, Run.of("export", store, export).code());
+        assertEquals(0, CommandResult.of("export", store, export).code());
         List<String> lines = Files.readAllLines(export);
         lines.remove(50);
         Files.write(export, lines);
-        Run missing = Run.of("import", "--create", directory.resolve("copy"), export);
+        CommandResult missing = CommandResult.of("import", "--create", directory.resolve("copy"), export);
         assertEquals(1, missing.code());
-        assertTrue(missing.err().contains("says it has 102 entries, and 101 were in it"), missing.err());
+        assertTrue(missing.err().contains("declares 102 entries, but contains 101"), missing.err());
         Files.write(export, lines.subList(0, 50));
-        Run cut = Run.of("import", "--create", directory.resolve("copy"), export);
+        CommandResult cut = CommandResult.of("import", "--create", directory.resolve("copy"), export);
         assertEquals(1, cut.code(), cut.out());
-        assertTrue(cut.err().contains("cut off"), cut.err());
+        assertTrue(cut.err().contains("truncated"), cut.err());
         Files.writeString(export, "{\"key\":\"a\",\"value\":\"b\"}\n{\"key\":\"c\",");
-        Run torn = Run.of("import", "--create", directory.resolve("copy"), export);
+        CommandResult torn = CommandResult.of("import", "--create", directory.resolve("copy"), export);
         assertEquals(1, torn.code());
         assertTrue(torn.err().contains("line 2"), torn.err());
     }
 
     @Test
-    void aMergeDoesWhatItsDryRunSaid() {
-        Run plan = Run.of("merge", "--dry-run", store);
+    void mergeMatchesItsDryRun() {
+        CommandResult plan = CommandResult.of("merge", "--dry-run", store);
         assertEquals(0, plan.code());
         double promised = kibibytes(plan.out(), "free");
-        Run done = Run.of("merge", store);
+        CommandResult done = CommandResult.of("merge", store);
         assertEquals(0, done.code());
         // Segments that are no more have no header either.
         assertTrue(kibibytes(done.out(), "freed") >= promised, plan.out() + done.out());
-        assertTrue(Run.of("merge", "--dry-run", store).out().contains("nothing to free"));
+        assertTrue(CommandResult.of("merge", "--dry-run", store).out().contains("nothing to free"));
     }
 
     private static double kibibytes(String text, String behind) {
@@ -183,11 +185,11 @@ class CommandsTest {
 
     /** Every command that only reads leaves every byte and every name as it is. */
     @Test
-    void commandsThatReadWriteNothing() throws IOException {
+    void readCommandsModifyNoFiles() throws IOException {
         Map<String, String> before = files(store);
         Path html = directory.resolve("report.html");
         for (List<Object> command : reading(html)) {
-            Run run = Run.of(command.toArray());
+            CommandResult run = CommandResult.of(command.toArray());
             assertEquals(0, run.code(), () -> command + run.err());
             assertFalse(run.out().isEmpty(), command::toString);
             assertEquals(before, files(store), command::toString);
@@ -230,11 +232,11 @@ class CommandsTest {
     }
 
     @Test
-    void aStoreThatIsOpenCanBeReadAndNotWritten() {
+    void openStoreIsReadableButNotWritable() {
         try (Stave open = Stave.open(store, MANUAL)) {
             assertTrue(open.put(bytes("a"), bytes("b")) > 0);
             for (List<Object> command : reading(directory.resolve("report.html"))) {
-                Run run = Run.of(command.toArray());
+                CommandResult run = CommandResult.of(command.toArray());
                 assertEquals(0, run.code(), () -> command + run.err());
             }
             for (List<Object> command : List.<List<Object>>of(
@@ -243,19 +245,19 @@ class CommandsTest {
                     List.of("merge", store),
                     List.of("hint", "rebuild", store),
                     List.of("repair", store))) {
-                assertEquals(4, Run.of(command.toArray()).code(), command::toString);
+                assertEquals(4, CommandResult.of(command.toArray()).code(), command::toString);
             }
         }
     }
 
     @Test
-    void damageExitsWith3AndIsExplained() throws IOException {
+    void corruptionExitsWith3AndIsExplained() throws IOException {
         String hint = flip("*1.hint", 100);
-        Run rejected = Run.of("hint", "verify", store);
+        CommandResult rejected = CommandResult.of("hint", "verify", store);
         assertEquals(3, rejected.code());
         assertTrue(rejected.out().contains(hint + " at offset 64"), rejected.out());
-        assertEquals(0, Run.of("hint", "rebuild", store, hint).code());
-        assertEquals(0, Run.of("hint", "verify", store).code());
+        assertEquals(0, CommandResult.of("hint", "rebuild", store, hint).code());
+        assertEquals(0, CommandResult.of("hint", "verify", store).code());
         String segment = flip("*1.seg", 100);
         for (List<Object> command : List.<List<Object>>of(
                 List.of("verify", store),
@@ -265,7 +267,7 @@ class CommandsTest {
                 List.of("scan", store),
                 List.of("export", store),
                 List.of("info", store))) {
-            Run run = Run.of(command.toArray());
+            CommandResult run = CommandResult.of(command.toArray());
             assertEquals(3, run.code(), command::toString);
             assertTrue((run.out() + run.err()).contains(segment), command::toString);
         }
@@ -285,7 +287,7 @@ class CommandsTest {
     }
 
     @Test
-    void mistakesExitWith2() throws IOException {
+    void usageErrorsExitWith2() throws IOException {
         Path empty = Files.createDirectory(directory.resolve("empty"));
         for (List<Object> command : List.<List<Object>>of(
                 List.of("get", directory.resolve("nowhere"), "a"),
@@ -299,24 +301,26 @@ class CommandsTest {
                 List.of("hint", "show", store, "seven"),
                 List.of("hint"),
                 List.of("report", store))) {
-            Run run = Run.of(command.toArray());
+            CommandResult run = CommandResult.of(command.toArray());
             assertEquals(2, run.code(), () -> command + run.out() + run.err());
             assertEquals("", run.out(), command::toString);
         }
-        assertEquals(1, Run.of("hint", "show", store, 9999).code());
+        assertEquals(1, CommandResult.of("hint", "show", store, 9999).code());
     }
 
     @Test
-    void keysControlNeitherTheTerminalNorThePage() throws IOException {
+    void keysAreEscapedInTerminalAndHtml() throws IOException {
         Path html = directory.resolve("report.html");
         StringBuilder all = new StringBuilder();
-        reading(html).forEach(command -> all.append(Run.of(command.toArray()).out()));
-        all.append(Run.of("scan", "--utf8", store).out());
+        reading(html)
+                .forEach(command ->
+                        all.append(CommandResult.of(command.toArray()).out()));
+        all.append(CommandResult.of("scan", "--utf8", store).out());
         assertEquals(-1, all.indexOf("\u001b"));
         assertTrue(all.indexOf("0x1b5b324a3c696d67207372633d783e") > 0, "the key is told in hexadecimal");
         assertEquals(
                 0,
-                Run.of("report", "--utf8", "--biggest=1000", "--html", html, store)
+                CommandResult.of("report", "--utf8", "--biggest=1000", "--html", html, store)
                         .code());
         String page = Files.readString(html);
         assertFalse(page.contains("<img") || page.contains("\u001b"), page);
@@ -325,13 +329,13 @@ class CommandsTest {
     }
 
     @Test
-    void colourComesOnlyWhereItIsWanted() {
-        assertFalse(Run.of("info", store).out().contains("\u001b["));
-        assertTrue(Run.of(new Style(true, true), "info", store).out().contains("\u001b[36m"));
+    void colourIsUsedOnlyWhenEnabled() {
+        assertFalse(CommandResult.of("info", store).out().contains("\u001b["));
+        assertTrue(CommandResult.of(new Style(true, true), "info", store).out().contains("\u001b[36m"));
     }
 
     @Test
-    void theHelpOfEveryCommandHasAnExampleAndFitsIntoEightyColumns() {
+    void everyCommandHelpHasExampleAndFits80Columns() {
         for (String command : List.of(
                 "get",
                 "put",
@@ -356,7 +360,7 @@ class CommandsTest {
                 "report",
                 "completion",
                 "help")) {
-            Run help = Run.of((Object[]) (command + " --help").split(" "));
+            CommandResult help = CommandResult.of((Object[]) (command + " --help").split(" "));
             assertEquals(0, help.code());
             assertTrue(help.out().contains("Examples:") && help.out().contains("stave " + command), help.out());
             assertTrue(help.out().lines().allMatch(line -> line.length() <= 80), help.out());
@@ -364,52 +368,52 @@ class CommandsTest {
     }
 
     @Test
-    void theHelpOfMergeNamesTheDefaultOfThePolicy() {
+    void mergeHelpShowsThePolicyDefault() {
         long percent = Math.round(100 * MergePolicy.automatic().deadRatio());
-        String help = Run.of("merge", "--help").out().replaceAll("\\s+", " ");
-        assertTrue(help.contains("when " + percent + " % of its sealed segments"), help);
+        String help = CommandResult.of("merge", "--help").out().replaceAll("\\s+", " ");
+        assertTrue(help.contains("when " + percent + "% of its sealed segments"), help);
     }
 
     @Test
-    void helpIsACommandToo() {
-        assertEquals(Run.of("--help").out(), Run.of("help").out());
+    void helpCommandMatchesHelpOption() {
+        assertEquals(CommandResult.of("--help").out(), CommandResult.of("help").out());
         assertEquals(
-                Run.of("hint", "show", "--help").out(),
-                Run.of("help", "hint", "show").out());
-        Run wrong = Run.of("help", "hint", "shwo");
+                CommandResult.of("hint", "show", "--help").out(),
+                CommandResult.of("help", "hint", "show").out());
+        CommandResult wrong = CommandResult.of("help", "hint", "shwo");
         assertEquals(2, wrong.code());
         assertTrue(wrong.err().contains("did you mean show?"), wrong.err());
     }
 
     @Test
-    void aKeyMayBeginWithAnAtSign() {
-        assertEquals(0, Run.of("put", store, "@key", "@@value").code());
-        assertEquals("@@value", Run.of("get", store, "@key").out());
+    void keyMayBeginWithAnAtSign() {
+        assertEquals(0, CommandResult.of("put", store, "@key", "@@value").code());
+        assertEquals("@@value", CommandResult.of("get", store, "@key").out());
     }
 
     @Test
-    void completionKnowsTheCommands() {
-        String script = Run.of("completion").out();
+    void completionScriptListsCommands() {
+        String script = CommandResult.of("completion").out();
         assertTrue(
                 script.contains("rebuild") && script.contains("--dry-run") && script.contains("bashcompinit"), script);
     }
 
     @Test
-    void watchingNeedsAWriter() {
-        assertEquals(1, Run.of("watch", store).code());
+    void watchRequiresAWriter() {
+        assertEquals(1, CommandResult.of("watch", store).code());
     }
 
     /** As a writer that was killed leaves them: they never change again. */
     @Test
-    void watchingEndsWhereOnlyFiguresAreLeft() throws IOException {
+    void watchExitsIfOnlyStatsFileRemains() throws IOException {
         Files.writeString(store.resolve("STATS"), "stave-stats 1\nkeys 1\nend\n");
-        Run watch = Run.of("watch", "--interval=1ms", store);
+        CommandResult watch = CommandResult.of("watch", "--interval=1ms", store);
         assertEquals(0, watch.code(), watch.err());
         assertTrue(watch.out().endsWith("not open for writing any more\n"), watch.out());
     }
 
     @Test
-    void aSegmentThatIsMissingIsCorruptionWhoeverAsks() throws IOException {
+    void missingSegmentIsCorruptionForEveryCommand() throws IOException {
         Path segment;
         try (var segments = Files.newDirectoryStream(store, "*.seg")) {
             segment = segments.iterator().next();
@@ -423,15 +427,15 @@ class CommandsTest {
                 List.of("hint", "verify"),
                 List.of("hint", "diff"),
                 List.of("hint", "rebuild"))) {
-            Run run = Run.of(command.get(0), command.get(1), store, name);
+            CommandResult run = CommandResult.of(command.get(0), command.get(1), store, name);
             assertEquals(3, run.code(), command + run.out() + run.err());
         }
-        assertEquals(3, Run.of("verify", store).code());
-        assertEquals(3, Run.of("hint", "rebuild", store).code());
+        assertEquals(3, CommandResult.of("verify", store).code());
+        assertEquals(3, CommandResult.of("hint", "rebuild", store).code());
     }
 
     @Test
-    void aHintIsNotMadeOfADamagedSegment() throws IOException {
+    void hintIsNotRebuiltFromCorruptSegment() throws IOException {
         Path segment;
         try (var segments = Files.newDirectoryStream(store, "*.seg")) {
             segment = segments.iterator().next();
@@ -439,15 +443,15 @@ class CommandsTest {
         byte[] bytes = Files.readAllBytes(segment);
         bytes[100] ^= 1;
         Files.write(segment, bytes);
-        Run run = Run.of("hint", "rebuild", store, segment.getFileName());
+        CommandResult run = CommandResult.of("hint", "rebuild", store, segment.getFileName());
         assertEquals(3, run.code(), run.err());
     }
 
     /** STATS is a file like any other, whoever wrote it. */
     @Test
-    void whatStandsInStatsControlsNoTerminal() throws IOException {
+    void statsFileContentIsEscapedForTerminal() throws IOException {
         Files.writeString(store.resolve("STATS"), "stave-stats 1\ntime \u001b[2J\nkeys 1\nend\n");
-        Run watch = Run.of("watch", "--count=1", store);
+        CommandResult watch = CommandResult.of("watch", "--count=1", store);
         assertEquals(0, watch.code(), watch.err());
         assertTrue(watch.out().contains("\\u{1b}[2J") && watch.out().indexOf('\u001b') < 0, watch.out());
     }

@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 
-/** Ways in which the hint of the second golden segment can be wrong: the files of {@code hints/damaged}. */
+/** Corruptions of the second golden segment's hint, which produce the files in {@code hints/damaged}. */
 final class DamagedHints {
 
     private static final int LENGTH = 36;

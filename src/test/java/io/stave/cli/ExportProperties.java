@@ -21,7 +21,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an export writes an import reads back, byte for byte. */
+/** Property tests: import reads back exactly what export wrote. */
 class ExportProperties {
 
     private static final int ENTRIES = 3000;
@@ -32,7 +32,7 @@ class ExportProperties {
     private record Entry(byte[] value, Instant expires) {}
 
     @Test
-    void anyBytesAndTimesComeBack() throws IOException {
+    void arbitraryBytesAndExpiriesRoundTrip() throws IOException {
         Random random = new Random(7);
         Map<String, Entry> entries = new TreeMap<>();
         Path from = directory.resolve("from");
@@ -52,8 +52,8 @@ class ExportProperties {
         }
         Path file = directory.resolve("file");
         Path to = directory.resolve("to");
-        assertEquals(0, Run.of("export", from, file).code());
-        Run run = Run.of("import", "--create", to, file);
+        assertEquals(0, CommandResult.of("export", from, file).code());
+        CommandResult run = CommandResult.of("import", "--create", to, file);
         assertEquals("put " + Units.count(ENTRIES) + " entries\n", run.out(), run.err());
         try (Stave store = Stave.open(to)) {
             for (Map.Entry<String, Entry> entry : entries.entrySet()) {
@@ -90,7 +90,7 @@ class ExportProperties {
     }
 
     @Test
-    void bytesThatAreNoTextTakeLittleSpace() throws IOException {
+    void binaryValuesAreExportedCompactly() throws IOException {
         Path store = directory.resolve("store");
         Path file = directory.resolve("file");
         try (Stave open = Stave.open(store)) {
@@ -98,7 +98,7 @@ class ExportProperties {
             unused = open.put(
                     "faces".getBytes(StandardCharsets.UTF_8), "😀".repeat(1500).getBytes(StandardCharsets.UTF_8));
         }
-        assertEquals(0, Run.of("export", store, file).code());
+        assertEquals(0, CommandResult.of("export", store, file).code());
         assertTrue(Files.size(file) < 15_000, () -> file.toFile().length() + " bytes");
     }
 }

@@ -24,9 +24,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A small store that is the same each time it is written: the files of {@code hints/golden/v3}. It has two sealed
- * segments; in the second one key of the first is overwritten and one is deleted, in a batch, and there is a key that
- * would control a terminal and a page.
+ * A small deterministic store, whose files are in {@code hints/golden/v3}. It has two sealed segments. In the second, a
+ * batch overwrites one key of the first and deletes another, and one key needs escaping in a terminal and in HTML.
  */
 final class GoldenStore {
 

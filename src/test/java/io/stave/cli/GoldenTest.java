@@ -17,8 +17,8 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the repository holds of files and of outputs is what this release writes, and reads. Where something was changed
- * on purpose, {@link #main} writes it again.
+ * Checks the golden files and command outputs in the repository against what this build writes and reads. After an
+ * intentional change, run {@link #main} to regenerate them.
  */
 class GoldenTest {
 
@@ -53,7 +53,7 @@ class GoldenTest {
     Path directory;
 
     @Test
-    void theGoldenStoreIsWhatIsWrittenNow() throws IOException {
+    void writtenStoreMatchesGoldenFiles() throws IOException {
         GoldenStore.write(directory);
         try (Stream<Path> files = Files.list(GoldenStore.GOLDEN)) {
             List<Path> golden = files.toList();
@@ -68,17 +68,19 @@ class GoldenTest {
     }
 
     @Test
-    void storeWithHintsOfVersion1IsReadAsBefore() throws IOException {
+    void storeWithVersion1HintsIsStillReadable() throws IOException {
         String store = GoldenStore.WITH_HINTS_OF_VERSION_1.toString();
-        Run verified = Run.of("verify", store);
+        CommandResult verified = CommandResult.of("verify", store);
         assertEquals(0, verified.code(), verified.out());
-        assertEquals("apple\n", Run.of("scan", "--keys", "--prefix=app", store).out());
+        assertEquals(
+                "apple\n",
+                CommandResult.of("scan", "--keys", "--prefix=app", store).out());
         assertEquals(
                 Files.readString(OUTPUTS.resolve("hint-dump.txt")), output(Path.of(store), COMMANDS.get("hint-dump")));
     }
 
     @TestFactory
-    Stream<DynamicTest> everyCommandPrintsWhatItDid() throws IOException {
+    Stream<DynamicTest> commandOutputMatchesGoldenFiles() throws IOException {
         Path store = GoldenStore.copy(directory.resolve("store"));
         return COMMANDS.entrySet().stream()
                 .map(command -> DynamicTest.dynamicTest(
@@ -89,7 +91,7 @@ class GoldenTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> everyDamageIsExplainedAsItWas() {
+    Stream<DynamicTest> corruptionReportsMatchGoldenFiles() {
         return DamagedHints.all().entrySet().stream()
                 .map(damage -> DynamicTest.dynamicTest(
                         damage.getKey(),
@@ -113,7 +115,7 @@ class GoldenTest {
     }
 
     private static String output(Path store, List<String> command) {
-        Run run = Run.of(command.stream()
+        CommandResult run = CommandResult.of(command.stream()
                 .map(word -> word.replace("STORE", store.toString()))
                 .toArray());
         String output =

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the hint commands accept as arguments, and that what they print can be typed back. */
+/** Tests the arguments of the hint commands, and that ids and commands in their output are valid input. */
 class HintArgumentsTest {
 
     private static final Path DAMAGED = Path.of("hints", "damaged");
@@ -26,7 +26,7 @@ class HintArgumentsTest {
     Path directory;
 
     private static String assertPrints(int code, String expected, Object... arguments) {
-        Run run = Run.of(arguments);
+        CommandResult run = CommandResult.of(arguments);
         String printed = (run.out() + run.err()).replaceAll(" +", " ");
         assertEquals(code, run.code(), run::toString);
         assertTrue(printed.contains(expected), run::toString);

@@ -36,7 +36,7 @@ class HintFindTest {
     }
 
     private static String assertFinds(int code, String status, Path store, String key) {
-        Run run = Run.of("hint", "find", "--json", store, key);
+        CommandResult run = CommandResult.of("hint", "find", "--json", store, key);
         String json = run.out().replaceAll("\\s", "");
         assertEquals(code, run.code(), run::toString);
         assertTrue(json.contains("\"status\":\"" + status + "\""), run::toString);
@@ -67,7 +67,10 @@ class HintFindTest {
                 for (int i = 0; i < 20; i++) {
                     Entry entry = open.getEntry(bytes("key" + i));
                     if (entry == null) {
-                        assertEquals(1, Run.of("hint", "find", store, "key" + i).code());
+                        assertEquals(
+                                1,
+                                CommandResult.of("hint", "find", store, "key" + i)
+                                        .code());
                     } else {
                         assertWinner(entry.version(), assertFinds(0, "live", store, "key" + i));
                     }
@@ -77,7 +80,7 @@ class HintFindTest {
     }
 
     @Test
-    void tombstoneInTheActiveSegmentBeatsAPutInAHint() throws IOException {
+    void tombstoneInActiveSegmentOverridesPutInHint() throws IOException {
         try (Stave open = Stave.open(GoldenStore.copy(store))) {
             open.delete(bytes("apple"));
             open.sync();
@@ -149,7 +152,7 @@ class HintFindTest {
         assertFinds(3, "unknown", store, "apple");
         Files.delete(store.resolve(SECOND_HINT));
         assertFinds(3, "unknown", store, "pear");
-        assertFalse(Run.of("hint", "find", store, "pear").out().contains("wins"));
+        assertFalse(CommandResult.of("hint", "find", store, "pear").out().contains("wins"));
     }
 
     private static void flip(Path file, int offset) throws IOException {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Hints that are made again, beside segments of which none can be made. */
+/** Tests {@code stave hint rebuild}, including stores with a corrupt segment. */
 class HintRebuildTest {
 
     @TempDir
@@ -47,7 +47,7 @@ class HintRebuildTest {
     }
 
     @Test
-    void aDamagedSegmentDoesNotKeepTheOthersFromTheirHints() throws IOException {
+    void corruptSegmentDoesNotBlockRebuildOfOtherHints() throws IOException {
         Path first = segments.get(0);
         Path second = segments.get(1);
         byte[] bytes = Files.readAllBytes(first);
@@ -58,7 +58,7 @@ class HintRebuildTest {
         for (Path segment : segments.subList(2, segments.size())) {
             Files.delete(hint(segment));
         }
-        Run run = Run.of("hint", "rebuild", store);
+        CommandResult run = CommandResult.of("hint", "rebuild", store);
         assertEquals(3, run.code(), run.err());
         List<String> complaints = run.err().lines().toList();
         assertEquals(2, complaints.size(), run.err());
@@ -70,13 +70,13 @@ class HintRebuildTest {
         assertEquals(segments.size() - 2, run.out().lines().count(), run.out());
         assertArrayEquals(kept, Files.readAllBytes(hint(first)), "nothing better was to be had");
         for (Path segment : segments.subList(2, segments.size())) {
-            assertEquals(0, Run.of("hint", "verify", segment).code(), segment::toString);
+            assertEquals(0, CommandResult.of("hint", "verify", segment).code(), segment::toString);
         }
     }
 
     @Test
-    void allHintsOfASoundStoreAreMade() {
-        Run run = Run.of("hint", "rebuild", store);
+    void allHintsOfIntactStoreAreRebuilt() {
+        CommandResult run = CommandResult.of("hint", "rebuild", store);
         assertEquals(0, run.code(), run.err());
         assertEquals(segments.size(), run.out().lines().count(), run.out());
     }

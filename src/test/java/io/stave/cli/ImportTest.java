@@ -19,10 +19,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An import puts every entry of a file, however people have saved it, or says which line it refused and why. */
+/** Tests that an import accepts the common file formats, and reports the line and reason for each entry it rejects. */
 class ImportTest {
 
-    /** The entries that every file of {@link #everyFormGivesTheSameEntries} holds. */
+    /** The entries that every file of {@link #allFormatsYieldTheSameEntries} holds. */
     private static final List<String> ENTRIES = List.of(
             "{\"key\":\"Zoë\",\"value\":\"a, \\\"b\\\"; c\"}",
             "{\"key\":\"n\",\"value\":\"42\"}",
@@ -50,14 +50,14 @@ class ImportTest {
     private int files;
 
     /** Imports a file into a store of its own, which {@link #entries} shows. */
-    private Run load(byte[] file, Object... options) throws IOException {
+    private CommandResult load(byte[] file, Object... options) throws IOException {
         Path from = Files.write(directory.resolve("file-" + ++files), file);
         List<Object> arguments = new ArrayList<>(List.of("import", "--create", store(), from));
         arguments.addAll(List.of(options));
-        return Run.of(arguments.toArray());
+        return CommandResult.of(arguments.toArray());
     }
 
-    private Run load(String file, Object... options) throws IOException {
+    private CommandResult load(String file, Object... options) throws IOException {
         return load(file.getBytes(StandardCharsets.UTF_8), options);
     }
 
@@ -66,12 +66,12 @@ class ImportTest {
     }
 
     private List<String> entries() {
-        List<String> lines = Run.of("export", store()).out().lines().toList();
+        List<String> lines = CommandResult.of("export", store()).out().lines().toList();
         return lines.subList(1, lines.size() - 1).stream().sorted().toList();
     }
 
     @TestFactory
-    Stream<DynamicTest> everyFormGivesTheSameEntries() {
+    Stream<DynamicTest> allFormatsYieldTheSameEntries() {
         Charset utf16 = StandardCharsets.UTF_16LE;
         String tabs = TABLE.replaceFirst(",", "\t")
                 .replace("ë,", "ë\t")
@@ -84,9 +84,9 @@ class ImportTest {
                         form("bars", tabs.replace('\t', '|')),
                         form("blanks behind the separators", tabs.replace("\t", ", ")),
                         form("a byte-order mark", MARK + TABLE),
-                        new Form("UTF-16", (MARK + TABLE).getBytes(utf16)),
-                        new Form("the other UTF-16", (MARK + TABLE).getBytes(StandardCharsets.UTF_16BE)),
-                        new Form("UTF-16 without a mark", TABLE.getBytes(utf16), "--encoding=UTF-16LE"),
+                        new InputFormat("UTF-16", (MARK + TABLE).getBytes(utf16)),
+                        new InputFormat("the other UTF-16", (MARK + TABLE).getBytes(StandardCharsets.UTF_16BE)),
+                        new InputFormat("UTF-16 without a mark", TABLE.getBytes(utf16), "--encoding=UTF-16LE"),
                         form("a title", "sep=,\nCustomers of 2024\n\n" + TABLE),
                         form("empty rows", TABLE.replace("n,42", "\n,\nn,42\n   ") + ",,,\n\n"),
                         form(
@@ -96,58 +96,61 @@ class ImportTest {
                                                 .replace("\nn", "\n2,n")
                                                 .replace("\ntw", "\n,tw")),
                         form("names in capitals", TABLE.replace("key,value", "\"KEY\",Value ")),
-                        new Form(
+                        new InputFormat(
                                 "other names",
                                 TABLE.replace("key,value", "id,text").getBytes(StandardCharsets.UTF_8),
                                 "--key-field=ID",
                                 "--value-field=text"),
                         form("objects", OBJECTS),
                         form("objects with Windows line ends and a mark", MARK + OBJECTS.replace("\n", "\r\n\r\n")),
-                        new Form("objects in UTF-16 without a mark", OBJECTS.getBytes(StandardCharsets.UTF_16BE)),
+                        new InputFormat(
+                                "objects in UTF-16 without a mark", OBJECTS.getBytes(StandardCharsets.UTF_16BE)),
                         form("objects with commas behind them", OBJECTS.replace("}\n", "},\n")),
                         form(
                                 "objects over several lines",
                                 OBJECTS.replace(",\"v", ",\n  \"v").replace("{", "{\n  ")),
                         form("objects in one line", OBJECTS.replace("\n", " ")),
                         form("an array", "[" + OBJECTS.replace("}\n", "},\n  ") + "]"),
-                        new Form(
+                        new InputFormat(
                                 "a map",
                                 OBJECTS.replaceAll("\\{\"key\":(.*?),\"value\":(.*)}\n", "$1:$2,")
                                         .replaceFirst("(?s)(.*),", "{$1}")
                                         .getBytes(StandardCharsets.UTF_8),
                                 "--map"))
                 .map(form -> DynamicTest.dynamicTest(form.name, () -> {
-                    Run run = load(form.bytes, form.options);
+                    CommandResult run = load(form.bytes, form.options);
                     assertEquals("put 3 entries\n", run.out(), run.err());
                     assertEquals(0, run.code());
                     assertEquals(ENTRIES, entries());
                 }));
     }
 
-    private static Form form(String name, String text) {
-        return new Form(name, text.getBytes(StandardCharsets.UTF_8));
+    private static InputFormat form(String name, String text) {
+        return new InputFormat(name, text.getBytes(StandardCharsets.UTF_8));
     }
 
-    private record Form(String name, byte[] bytes, Object... options) {}
+    private record InputFormat(String name, byte[] bytes, Object... options) {}
 
     /** Lines 1, 3, … of a file that is refused in part, with what is said of them. */
-    private void assertRefused(Run run, int put, String... reasons) {
+    private void assertRefused(CommandResult run, int put, String... reasons) {
         assertEquals(1, run.code(), run.err());
         assertEquals("", run.out());
-        List<String> lines =
-                run.err().lines().filter(line -> !line.contains("left out")).toList();
+        List<String> lines = run.err()
+                .lines()
+                .filter(line -> !line.matches("stave: (skipped|ignored) .*"))
+                .toList();
         assertEquals(reasons.length + 1, lines.size(), run.err());
         for (int i = 0; i < reasons.length; i++) {
             assertTrue(lines.get(i).startsWith("stave: line " + reasons[i]), () -> run.err());
         }
-        String last = "stave: put " + put + (put == 1 ? " entry" : " entries") + ", refused " + reasons.length;
+        String last = "stave: put " + put + (put == 1 ? " entry" : " entries") + ", rejected " + reasons.length;
         assertEquals(last, lines.get(reasons.length));
         assertEquals(put, entries().size());
     }
 
     @Test
-    void whatHasOtherFieldsIsRefusedWithTheirNames() throws IOException {
-        Run run = load("""
+    void entryWithWrongFieldsIsRejectedWithFieldNames() throws IOException {
+        CommandResult run = load("""
                 {"Key":"a","Value":"1"}
                 {"id":"c","text":"3"}
                 {"key":"b","value":"2"}
@@ -159,16 +162,16 @@ class ImportTest {
         assertRefused(
                 run,
                 2,
-                "2: it has no field 'key', but id, text;",
-                "4: it has no field 'value', but key;",
+                "2: missing field 'key' (found id, text);",
+                "4: missing field 'value' (found key);",
                 "5: 'key' is null",
-                "6: it has two keys",
+                "6: entry has two keys",
                 "7: a key has 1 to 65535 bytes");
     }
 
     @Test
-    void brokenJsonCostsOnlyItsOwnLines() throws IOException {
-        Run run = load("""
+    void malformedJsonRejectsOnlyItsOwnLines() throws IOException {
+        CommandResult run = load("""
                 {"key":"a","value":"1"}
                 {"key":"b","val
                 {"key":"c","value":"1"}
@@ -191,7 +194,7 @@ class ImportTest {
         assertRefused(
                 load("[{\"key\":\"a\",\"value\":\"1\"},\n{\"key\":\"b\"},\n{key},\n{\"key\":\"c\",\"value\":\"1\"}]"),
                 1,
-                "2: it has no field 'value'",
+                "2: missing field 'value'",
                 "3: not JSON: Unexpected character ('k' (code 107))");
         assertRefused(
                 load("{\n\"key\":\"a\",\n\"value\":b\n}\n{\"key\":\"c\",\"value\":\"1\"}"),
@@ -201,46 +204,46 @@ class ImportTest {
     }
 
     @Test
-    void textThatHasNoFormInUtf8IsRefused() throws IOException {
+    void unpairedSurrogatesAreRejected() throws IOException {
         assertRefused(
                 load("{\"key\":\"\\ud800\",\"value\":\"1\"}\n{\"key\":\"a\",\"value\":\"\\udc00\\ud800\"}\n"),
                 0,
                 "1: \\ud800 is half of a surrogate pair",
                 "2: \\udc00 is half");
         byte[] latin = "key;value\nM\u00FCller;1\nb;2\n".getBytes(StandardCharsets.ISO_8859_1);
-        assertRefused(load(latin), 1, "2: the byte 0xFC is not UTF-8; another encoding can be named, as in --encoding");
+        assertRefused(load(latin), 1, "2: the byte 0xFC is not UTF-8; specify the encoding, for example --encoding");
         assertEquals("put 2 entries\n", load(latin, "--encoding=windows-1252").out());
         assertEquals("{\"key\":\"M\u00FCller\",\"value\":\"1\"}", entries().get(0));
     }
 
     @Test
-    void aRowWithWrongQuotesIsRefusedAndWhatItMayHaveSwallowedIsNotRead() throws IOException {
+    void badlyQuotedRowIsRejectedWithLinesItSpans() throws IOException {
         assertRefused(
                 load("key,value\na,\"x\" y\nb,1,2\nc,3\n,3\nd\nd,\"4\ne,5\n"),
                 1,
-                "2: 'y' follows the quote that ends a cell",
-                "3: it has 3 columns, and the header 2",
+                "2: 'y' follows a closing quote",
+                "3: row has 3 columns, but the header has 2",
                 "5: a key has 1 to 65535 bytes",
-                "6: it has 1 column, and the header 2",
-                "7: a cell begins with a quote, and none ends it; nothing behind it was read");
+                "6: row has 1 column, but the header has 2",
+                "7: unterminated quote; the rest of the file was not read");
     }
 
     @Test
-    void ofADrawnTableNeitherLinesNorPaddingAreRead() throws IOException {
+    void asciiTableBordersAndPaddingAreIgnored() throws IOException {
         for (String table : List.of(
                 " key | value \n-----+-------\n a   | 1\n b c | -\n(2 rows)\n\n",
                 "| key | value |\n|---|:---:|\n| a | 1 |\n| b c | - |\n",
                 "+-----+-------+\n| key | value |\n+-----+-------+\n| a   | 1     |\n| b c | -     |\n+-----+-------+\n")) {
-            Run run = load(table);
+            CommandResult run = load(table);
             assertEquals("put 2 entries\n", run.out(), run.err());
             assertEquals(List.of("{\"key\":\"a\",\"value\":\"1\"}", "{\"key\":\"b c\",\"value\":\"-\"}"), entries());
         }
     }
 
     @Test
-    void aFileThatIsNeitherMakesNoStoreAndSaysWhatItWants() throws IOException {
+    void unknownFormatIsExplainedAndCreatesNoStore() throws IOException {
         for (String file : List.of("id,text\na,1\n", "hello\n", "\u001F\uFFFD")) {
-            Run run = load(file);
+            CommandResult run = load(file);
             assertEquals(1, run.code());
             assertTrue(
                     run.err().contains("neither JSON nor a table with columns for keys and values; line 1"), run.err());
@@ -252,8 +255,8 @@ class ImportTest {
     }
 
     @Test
-    void timesOfExpiryAreKept() throws IOException {
-        Run run = load("""
+    void expiryTimesAreImported() throws IOException {
+        CommandResult run = load("""
                 key;value;ttl;expires
                 a;1;;2999-01-01T00:00:00Z
                 b;1;;2999-01-01 01:00:00+01:00
@@ -262,7 +265,7 @@ class ImportTest {
                 e;1;7d;
                 f;1;-1;
                 """);
-        assertEquals("put 6 entries, 1 of them expired already\n", run.out(), run.err());
+        assertEquals("put 6 entries, 1 of them already expired\n", run.out(), run.err());
         List<String> entries = entries();
         assertEquals("{\"key\":\"a\",\"value\":\"1\",\"expires\":\"2999-01-01T00:00:00Z\"}", entries.get(0));
         assertEquals(entries.get(0).replace("\"a\"", "\"b\""), entries.get(1));
@@ -278,7 +281,7 @@ class ImportTest {
                         """),
                 1,
                 "1: 'tomorrow' is not a time like 2030-01-31T12:00:00Z",
-                "2: a time to live has to be more than zero",
+                "2: time to live must be positive",
                 "3: 'soon' is not a time to live");
     }
 
@@ -294,7 +297,7 @@ class ImportTest {
                 "2999-01-01 00:00:00 UTC",
                 "2999-01-01 01:00:00 +0100 CET");
         for (String time : times) {
-            Run run = load("key,value,expires\na,1," + time + "\n");
+            CommandResult run = load("key,value,expires\na,1," + time + "\n");
             assertEquals(0, run.code(), run::toString);
             assertEquals(
                     List.of("{\"key\":\"a\",\"value\":\"1\",\"expires\":\"2999-01-01T00:00:00Z\"}"), entries(), time);
@@ -305,32 +308,33 @@ class ImportTest {
     }
 
     @Test
-    void aValueThatIsNoTextIsTheJsonThatStandsThere() throws IOException {
-        Run run = load(
+    void nonStringJsonValueIsStoredVerbatim() throws IOException {
+        CommandResult run = load(
                 "{\"key\":1,\"value\":{\"b\" :[1.50,\n\"\\u00e9\"]} ,\"size\":3}\n{\"key\":true,\"value\":-0.0e1}\n");
         assertEquals("put 2 entries\n", run.out());
-        assertEquals("stave: left out other fields than keys, values and times of expiry: size\n", run.err());
+        assertEquals("stave: ignored fields other than key, value and expiry: size\n", run.err());
         assertEquals(
-                "{\"b\" :[1.50,\n\"\\u00e9\"]}", Run.of("get", store(), "1").out());
-        assertEquals("-0.0e1", Run.of("get", store(), "true").out());
+                "{\"b\" :[1.50,\n\"\\u00e9\"]}",
+                CommandResult.of("get", store(), "1").out());
+        assertEquals("-0.0e1", CommandResult.of("get", store(), "true").out());
     }
 
     @Test
-    void onlyTheFirstRefusalsAreListedAndADryRunPutsNothing() throws IOException {
+    void onlyFirstErrorsAreListedAndDryRunWritesNothing() throws IOException {
         String file = String.join(
                 "\n",
                 IntStream.range(0, 1000).mapToObj(i -> "{\"id\":" + i + "}").toList());
         List<String> lines = load(file).err().lines().toList();
         assertEquals(22, lines.size());
         assertEquals("stave: and 980 more", lines.get(20));
-        Run dry = load(OBJECTS, "--dry-run");
+        CommandResult dry = load(OBJECTS, "--dry-run");
         assertEquals("would put 3 entries\n", dry.out(), dry.err());
         assertFalse(Files.exists(store()));
     }
 
     @Tag("long")
     @Test
-    void whatDoesNotFitIntoMemoryIsRefusedWithItsLine() throws Exception {
+    void entryExceedingMemoryIsRejectedWithLineNumber() throws Exception {
         String text = "x".repeat(8 << 20);
         for (String file : List.of(
                 "key,value\na,1\nb,\"" + text,
@@ -351,7 +355,7 @@ class ImportTest {
                     .start();
             String said = new String(small.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
             assertEquals(1, small.waitFor(), said);
-            assertTrue(said.startsWith("stave: line 3: it does not fit into the memory"), said);
+            assertTrue(said.startsWith("stave: line 3: entry does not fit in the Java heap"), said);
             assertEquals(List.of("{\"key\":\"a\",\"value\":\"1\"}"), entries());
         }
     }

@@ -25,12 +25,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands take values that are longer than their memory: none of them has room for this one in its heap. */
+/** Tests that commands stream values that are larger than their heap. */
 @Tag("long")
 class LargeValueMemoryTest {
 
     private static final int LENGTH = (48 << 20) + 1;
-    private static final int PATIENCE_SECONDS = 600;
+    private static final int TIMEOUT_SECONDS = 600;
 
     @TempDir
     Path directory;
@@ -53,7 +53,7 @@ class LargeValueMemoryTest {
     }
 
     @Test
-    void aValueGoesInAndOutThroughLittleMemory() throws Exception {
+    void valueLargerThanHeapRoundTrips() throws Exception {
         Path export = directory.resolve("export");
         Path copy = directory.resolve("copy");
         Path got = directory.resolve("got");
@@ -62,7 +62,7 @@ class LargeValueMemoryTest {
                 run("put", "--create", store, "large", "--ttl=7d", "--file", value));
         stave(Redirect.PIPE, got, "get", store, "large");
         assertEquals(-1, Files.mismatch(value, got));
-        assertTrue(run("verify", store).contains("every chunk verifies: 48.0 MiB in 1 blob\n"));
+        assertTrue(run("verify", store).contains("all chunks are valid: 48.0 MiB in 1 blob\n"));
         run("export", store, export);
         assertEquals("put 1 entry\n", run("import", "--create", copy, export));
         assertSame(copy);
@@ -93,7 +93,7 @@ class LargeValueMemoryTest {
     }
 
     @Test
-    void anImportThatBreaksOffInALargeValueLeavesTheKeyAsItWas() throws Exception {
+    void importTruncatedInsideBlobLeavesKeyUnchanged() throws Exception {
         Path export = directory.resolve("export");
         run("put", "--create", store, "large", "--file", value);
         run("export", store, export);
@@ -102,17 +102,17 @@ class LargeValueMemoryTest {
         }
         Path copy = directory.resolve("copy");
         run("put", "--create", copy, "large", "old");
-        Run torn = Run.of("import", copy, export);
+        CommandResult torn = CommandResult.of("import", copy, export);
         assertEquals(1, torn.code(), torn.out());
         assertTrue(torn.err().contains("line 2"), torn.err());
-        assertEquals("old", Run.of("get", copy, "large").out());
+        assertEquals("old", CommandResult.of("get", copy, "large").out());
         assertEquals(0, blobs(copy));
         String long64 = Files.readString(export).replaceFirst("(?s).*\"value64\":\"", "");
         Path swapped = directory.resolve("swapped");
         Files.writeString(swapped, "{\"value64\":\"" + long64);
-        Run before = Run.of("import", copy, swapped);
+        CommandResult before = CommandResult.of("import", copy, swapped);
         assertEquals(1, before.code());
-        assertTrue(before.err().contains("stands before its key"), before.err());
+        assertTrue(before.err().contains("the key must precede"), before.err());
     }
 
     private static long blobs(Path store) throws IOException {
@@ -145,7 +145,7 @@ class LargeValueMemoryTest {
                 .redirectError(err.toFile())
                 .start();
         try {
-            assertTrue(process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS), "the command does not end");
+            assertTrue(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS), "the command does not end");
             assertEquals(0, process.exitValue(), () -> String.join(" ", command) + "\n" + read(err));
         } finally {
             process.destroyForcibly();

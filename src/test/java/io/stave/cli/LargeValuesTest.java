@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What commands that inspect say of large values: here one is longer than 1,000 bytes, in chunks of 512. */
+/** Tests how the inspection commands report blobs. Here, values over 1,000 bytes are blobs, with 512-byte chunks. */
 class LargeValuesTest {
 
     private static final int HEADER = 64;
@@ -64,58 +64,59 @@ class LargeValuesTest {
     }
 
     @Test
-    void verifyReadsEveryChunkAndInfoCounts() {
-        Run verify = Run.of("verify", store);
+    void verifyReadsEveryChunkAndInfoCountsBlobs() {
+        CommandResult verify = CommandResult.of("verify", store);
         assertEquals(0, verify.code(), verify.out());
-        assertTrue(verify.out().contains("every chunk verifies: 7.8 KiB in 2 blobs\n"), verify.out());
-        assertTrue(Run.of("verify", "--json", store).out().contains("\"damaged\" : 0"));
-        Run info = Run.of("info", store);
+        assertTrue(verify.out().contains("all chunks are valid: 7.8 KiB in 2 blobs\n"), verify.out());
+        assertTrue(CommandResult.of("verify", "--json", store).out().contains("\"damaged\" : 0"));
+        CommandResult info = CommandResult.of("info", store);
         assertEquals(0, info.code(), info.out());
         assertTrue(info.out().matches("(?s).*blobs +7.8 KiB in 2 blobs\n.*"), info.out());
         assertTrue(info.out().contains(", blobs 8.0 KiB, other files "), info.out());
-        Run quick = Run.of("info", "--quick", store);
+        CommandResult quick = CommandResult.of("info", "--quick", store);
         assertTrue(quick.out().matches("(?s).*blobs +2 files of 8.0 KiB\n.*"), quick.out());
-        assertTrue(Run.of("info", "--json", store).out().contains("\"liveBytes\" : 8000"));
+        assertTrue(CommandResult.of("info", "--json", store).out().contains("\"liveBytes\" : 8000"));
     }
 
     @Test
-    void aStoreWithoutLargeValuesSaysNothingOfThem() {
+    void blobsAreNotMentionedIfThereAreNone() {
         Path plain = directory.resolve("plain");
-        assertEquals(0, Run.of("put", "--create", plain, "key", "value").code());
+        assertEquals(
+                0, CommandResult.of("put", "--create", plain, "key", "value").code());
         for (List<Object> command : List.<List<Object>>of(
                 List.of("verify", plain), List.of("verify", "--json", plain), List.of("info", plain))) {
-            Run run = Run.of(command.toArray());
+            CommandResult run = CommandResult.of(command.toArray());
             assertFalse(run.out().contains("blobs"), run.out());
         }
     }
 
     @Test
-    void aDamagedChunkIsNamed() throws IOException {
+    void corruptChunkIsReported() throws IOException {
         byte[] bytes = Files.readAllBytes(first);
         bytes[HEADER + CHUNK + 7] ^= 1;
         Files.write(first, bytes);
-        Run verify = Run.of("verify", store);
+        CommandResult verify = CommandResult.of("verify", store);
         assertEquals(3, verify.code(), verify.out());
         String name = String.valueOf(first.getFileName());
         assertTrue(verify.out().contains(name + " at offset " + (HEADER + CHUNK)), verify.out());
         assertTrue(verify.out().contains("a chunk with checksum"), verify.out());
         assertTrue(verify.out().contains("1 damaged or missing: 7.8 KiB in 2 blobs"), verify.out());
         assertTrue(verify.out().contains("agrees with every record"), "that says nothing about the keydir");
-        assertEquals(3, Run.of("get", store, "a").code());
-        assertEquals(0, Run.of("get", store, "b").code());
-        Run export = Run.of("export", store);
+        assertEquals(3, CommandResult.of("get", store, "a").code());
+        assertEquals(0, CommandResult.of("get", store, "b").code());
+        CommandResult export = CommandResult.of("export", store);
         assertEquals(3, export.code());
         assertTrue(export.out().endsWith("{\"entries\":2}\n"), export.out());
         assertTrue(export.err().contains(name), export.err());
     }
 
     @Test
-    void aDamagedTableAndAMissingBlobAreNamed() throws IOException {
+    void corruptTableAndMissingBlobAreReported() throws IOException {
         byte[] bytes = Files.readAllBytes(first);
         bytes[bytes.length - 1] ^= 1;
         Files.write(first, bytes);
         Files.delete(blobs().get(1));
-        Run verify = Run.of("verify", store);
+        CommandResult verify = CommandResult.of("verify", store);
         assertEquals(3, verify.code(), verify.out());
         assertTrue(verify.out().contains("at offset 5,064"), verify.out());
         assertTrue(verify.out().contains("a blob of 3000 bytes"), verify.out());
@@ -124,31 +125,31 @@ class LargeValuesTest {
     }
 
     @Test
-    void orphansAndUploadsAreMentionedAndHarmless() throws IOException {
+    void orphansAndUploadsAreReportedButNotErrors() throws IOException {
         try (Stave open = Stave.open(store, OPTIONS);
                 BlobUpload upload = open.beginUpload("c".getBytes())) {
             upload.write(1, ByteBuffer.allocate(CHUNK));
         }
         Files.copy(first, store.resolve("0000000000ffffff.blob"));
         for (String command : List.of("verify", "info")) {
-            Run run = Run.of(command, store);
+            CommandResult run = CommandResult.of(command, store);
             assertEquals(0, run.code(), run.out());
             assertTrue(run.out().contains("1 file of 5.0 KiB that no record refers to"), run.out());
-            assertTrue(run.out().contains("1 pending upload, of which 512 B have arrived"), run.out());
+            assertTrue(run.out().contains("1 pending upload, 512 B received"), run.out());
         }
     }
 
     /** The record that gives a blob up may not be synced yet when the blob is deleted: that is no damage. */
     @Test
-    void aBlobThatAWriterHasJustGivenUpIsNotMissing() throws Exception {
+    void blobJustDeletedByWriterIsNotReportedMissing() throws Exception {
         try (Stave open = Stave.open(store, OPTIONS)) {
             open.put("a".getBytes(), value(3, 4000));
             assertTrue(open.delete("b".getBytes()) > 0);
             awaitBlobs(1);
-            Run beside = Run.of("verify", store);
+            CommandResult beside = CommandResult.of("verify", store);
             assertEquals(0, beside.code(), beside.out());
             Files.delete(blobs().get(blobs().size() - 1));
-            Run missing = Run.of("verify", store);
+            CommandResult missing = CommandResult.of("verify", store);
             assertEquals(3, missing.code(), missing.out());
             assertTrue(missing.out().contains("a blob of 4000 bytes"), missing.out());
         }
@@ -168,29 +169,31 @@ class LargeValuesTest {
 
     /** What has taken the place of a value is shown to readers a moment after its file is deleted. */
     @Test
-    void aValueThatWasJustReplacedIsFound() throws Exception {
+    void getFindsValueThatJustReplacedABlob() throws Exception {
         try (Stave open = Stave.open(store, OPTIONS)) {
             assertTrue(open.delete("b".getBytes()) > 0);
             open.put("a".getBytes(), "short".getBytes());
             awaitBlobs(0);
-            Run get = Run.of("get", store, "a");
+            CommandResult get = CommandResult.of("get", store, "a");
             assertEquals("short", get.out(), get.err());
             open.put("a".getBytes(), value(3, 4000));
-            await(() -> Run.of("scan", store).out().contains("<large value of 4,000 bytes>"), "it is not shown");
+            await(
+                    () -> CommandResult.of("scan", store).out().contains("<large value of 4,000 bytes>"),
+                    "it is not shown");
             open.put("a".getBytes(), "shorter".getBytes());
             awaitBlobs(0);
-            Run scan = Run.of("scan", "--prefix=a", store);
+            CommandResult scan = CommandResult.of("scan", "--prefix=a", store);
             assertEquals("a\tshorter\n", scan.out(), scan.err());
         }
     }
 
     @Test
-    void aScanShowsTheLengthAndReadsNoBlob() throws IOException {
+    void scanShowsBlobLengthWithoutReadingIt() throws IOException {
         assertTrue(
-                Run.of("scan", "--prefix=a", store).out().contains("a\t<large value of 5,000 bytes>\n"),
+                CommandResult.of("scan", "--prefix=a", store).out().contains("a\t<large value of 5,000 bytes>\n"),
                 "in order too");
         Files.delete(first);
-        Run scan = Run.of("scan", store);
+        CommandResult scan = CommandResult.of("scan", store);
         assertEquals(0, scan.code(), scan.err());
         assertTrue(scan.out().contains("a\t<large value of 5,000 bytes>\n"), scan.out());
         assertTrue(scan.out().contains("small\tlittle\n"), scan.out());

@@ -28,7 +28,7 @@ class MainTest {
     Path directory;
 
     @Test
-    void versionIsToldOnceOnStandardOutput() {
+    void versionIsPrintedOnceToStdout() {
         assertEquals(0, tour("--version"));
         assertTrue(out().startsWith("stave "), out());
         assertEquals(2, out().lines().count());
@@ -36,7 +36,7 @@ class MainTest {
     }
 
     @Test
-    void helpNamesTheCommandsWithExamplesAndExitCodes() {
+    void helpListsCommandsExamplesAndExitCodes() {
         assertEquals(0, tour("--help"));
         assertTrue(out().contains("tour") && out().contains("Examples:") && out().contains("4 locked"), out());
         assertEquals("", err());
@@ -44,34 +44,35 @@ class MainTest {
 
     /** A command is looked for by the name that it gives itself. */
     @Test
-    void commandsAreListedByTheirNames() {
+    void commandTableMatchesAnnotatedNames() {
         Main.COMMANDS.forEach((name, type) ->
                 assertEquals(name, type.getAnnotation(Command.class).name()));
     }
 
     @Test
-    void helpOfTheTourHasExamplesAndFitsIntoEightyColumns() {
+    void tourHelpHasExamplesAndFits80Columns() {
         assertEquals(0, tour("tour", "--help"));
         assertTrue(out().contains("stave tour ~/photos"), out());
         assertTrue(out().lines().allMatch(line -> line.length() <= 80), out());
     }
 
     @Test
-    void mistakesOnTheCommandLineExitWith2AndAHint() throws IOException {
+    void usageErrorsExitWith2AndAHint() throws IOException {
         Path file = Files.writeString(directory.resolve("file"), "text");
         Path empty = Files.createDirectory(directory.resolve("empty"));
         assertMistake("no command given", "stave --help");
         assertMistake("--bogus", "stave --help", "--bogus");
-        assertMistake("there is no command 'bogus'", "stave --help", "bogus");
-        assertMistake("there is no command 'inf'; did you mean info", "stave --help", "inf", "my-store");
-        assertMistake("there is no command 'shwo'; did you mean show", "stave hint --help", "hint", "shwo", "my-store");
-        assertMistake("there is no command 'compact'; did you mean merge", "stave --help", "compact", "my-store");
-        assertMistake("no option '--limt'; did you mean --limit", "stave scan --help", "scan", "--limt=3", "my-store");
-        assertMistake("there is no command 'version'; did you mean --version?", "stave --help", "version");
+        assertMistake("unknown command 'bogus'", "stave --help", "bogus");
+        assertMistake("unknown command 'inf'; did you mean info", "stave --help", "inf", "my-store");
+        assertMistake("unknown command 'shwo'; did you mean show", "stave hint --help", "hint", "shwo", "my-store");
+        assertMistake("unknown command 'compact'; did you mean merge", "stave --help", "compact", "my-store");
+        assertMistake(
+                "unknown option '--limt'; did you mean --limit", "stave scan --help", "scan", "--limt=3", "my-store");
+        assertMistake("unknown command 'version'; did you mean --version?", "stave --help", "version");
         assertMistake("did you mean --key-field or --value-field?", "stave import --help", "import", "--field=a", "x");
         assertMistake("put '--' before", "stave put --help", "put", "my-store", "-k", "value");
         assertMistake(
-                "there is no " + directory.resolve("x") + "; --create makes it",
+                directory.resolve("x") + " does not exist; use --create to create it",
                 "stave put --help",
                 "put",
                 "" + directory.resolve("x"),
@@ -80,10 +81,11 @@ class MainTest {
         assertMistake("--bogus", "stave tour --help", "tour", "--bogus");
         assertMistake("'b'", "stave tour --help", "tour", "a", "b");
         assertMistake(
-                "there is no " + directory.resolve("x"), "stave tour --help", "tour", "" + directory.resolve("x"));
+                directory.resolve("x") + " does not exist", "stave tour --help", "tour", "" + directory.resolve("x"));
         assertMistake(file + " is not a directory", "stave tour --help", "tour", "" + file);
-        assertMistake(empty + " holds no file that can go into a store", "stave tour --help", "tour", "" + empty);
-        assertMistake("there is no " + directory.resolve("x"), "stave tour --help", "tour", "--temp", directory + "/x");
+        assertMistake(empty + " contains no files that can be stored", "stave tour --help", "tour", "" + empty);
+        assertMistake(
+                directory.resolve("x") + " does not exist", "stave tour --help", "tour", "--temp", directory + "/x");
     }
 
     private void assertMistake(String complaint, String help, String... arguments) {
@@ -96,7 +98,7 @@ class MainTest {
     }
 
     @Test
-    void theReasonOfAFailureBecomesTheExitCode() {
+    void exitCodeReflectsFailureCause() {
         assertEquals(3, failing(new CorruptionException("0000.seg", 64, "1", "2")));
         assertTrue(err().contains("stave: 0000.seg is corrupt at offset 64: expected 1, found 2"), err());
         assertEquals(4, failing(new StoreLockedException(directory, 42L, "host", null)));
@@ -106,7 +108,7 @@ class MainTest {
     }
 
     @Test
-    void aFailureForTheUserHasNoStackTraceAndABugOfOursHas() {
+    void stackTraceIsPrintedOnlyForBugs() {
         failing(new CorruptionException("0000.seg", 64, "1", "2"));
         assertTrue(err().lines().noneMatch(line -> line.contains("at io.stave")), err());
         assertEquals(1, failing(new IllegalStateException("oops")));
@@ -114,7 +116,7 @@ class MainTest {
     }
 
     @Test
-    void complaintsCannotControlTheTerminal() {
+    void errorMessagesAreEscapedForTerminal() {
         failing(new IOException("\u001b[2J"));
         assertTrue(err().contains("\\u{1b}[2J"), err());
         failing(new IllegalStateException("\u001b[3J", new IOException("\u009b4J")));

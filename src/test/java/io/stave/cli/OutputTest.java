@@ -25,7 +25,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands whose output cannot be written, or is not wanted any more. */
+/** Tests commands whose output fails or whose pipe is closed early. */
 class OutputTest {
 
     @TempDir
@@ -46,7 +46,7 @@ class OutputTest {
     }
 
     @Test
-    void aFullDiskIsAFailureOfEveryCommand() {
+    void everyCommandFailsIfOutputDiskIsFull() {
         assertAll(Stream.of(
                         "get STORE key-1",
                         "get --json STORE key-1",
@@ -69,7 +69,7 @@ class OutputTest {
                         "merge --help",
                         "--version")
                 .map(command -> () -> {
-                    Broken disk = new Broken(0, "No space left on device");
+                    FailingOutput disk = new FailingOutput(0, "No space left on device");
                     String complaint = run(1, disk, command);
                     assertEquals(
                             "stave: cannot write to standard output: No space left on device\n", complaint, command);
@@ -78,7 +78,7 @@ class OutputTest {
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    void theProcessNoticesAFullDiskToo() throws Exception {
+    void realProcessFailsIfOutputDiskIsFull() throws Exception {
         Process version = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-cp",
@@ -96,20 +96,20 @@ class OutputTest {
      * part.
      */
     @Test
-    void nobodyHasToReadToTheEnd() {
+    void brokenPipeIsNotAnError() {
         for (String command : List.of("info STORE", "put STORE a b", "scan STORE", "segment dump --values STORE 1")) {
-            Broken head = new Broken(0, "Broken pipe");
+            FailingOutput head = new FailingOutput(0, "Broken pipe");
             assertEquals("", run(0, head, command), command);
             assertTrue(head.writes <= 5 || command.startsWith("info"), () -> command + " went on: " + head.writes);
         }
-        Broken head = new Broken(1, "Broken pipe");
+        FailingOutput head = new FailingOutput(1, "Broken pipe");
         assertEquals("", run(141, head, "export STORE"));
         assertTrue(head.writes <= 5, () -> "export went on: " + head.writes);
     }
 
     /** A line that a narrow terminal wraps takes two, and each screen would begin lower than the one before. */
     @Test
-    void watchingInPlaceWrapsNoLines() throws IOException {
+    void inPlaceWatchDoesNotWrapLines() throws IOException {
         Files.writeString(store.resolve("STATS"), "stave-stats 1\nkeys 1\nend\n");
         ByteArrayOutputStream screen = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(screen, true, StandardCharsets.UTF_8);
@@ -133,12 +133,12 @@ class OutputTest {
     }
 
     /** Takes some writes and no more. */
-    private static final class Broken extends OutputStream {
+    private static final class FailingOutput extends OutputStream {
         private final int taken;
         private final String reason;
         private int writes;
 
-        Broken(int taken, String reason) {
+        FailingOutput(int taken, String reason) {
             this.taken = taken;
             this.reason = reason;
         }

@@ -11,17 +11,17 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Scripts go on working: every command that was ever released is there, and takes the options it took. */
+/** Tests script compatibility: every released command still exists and accepts its released options. */
 class ReleasedCommandsTest {
 
     @TestFactory
-    Stream<DynamicTest> everyReleasedCommandTakesItsOptions() throws IOException {
+    Stream<DynamicTest> everyReleasedCommandAcceptsItsOptions() throws IOException {
         return Files.readAllLines(Path.of("src/test/resources/released/cli.txt")).stream()
                 .map(line -> DynamicTest.dynamicTest(line, () -> takes(line.split(": ", 2))));
     }
 
     private static void takes(String... commandAndOptions) {
-        Run help = Run.of((Object[]) (commandAndOptions[0] + " --help").split(" "));
+        CommandResult help = CommandResult.of((Object[]) (commandAndOptions[0] + " --help").split(" "));
         assertEquals(0, help.code(), help.err());
         for (String option : commandAndOptions[1].trim().split(" ")) {
             assertTrue(

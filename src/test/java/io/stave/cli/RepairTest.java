@@ -22,7 +22,7 @@ import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A repair makes a store writable again, keeps all that verifies, and names what is lost. */
+/** Tests that repair makes a store writable again, keeps all intact records and reports what was lost. */
 class RepairTest {
 
     private static final Options MANUAL = Options.defaults().segmentLength(8192).mergePolicy(MergePolicy.manual());
@@ -92,44 +92,43 @@ class RepairTest {
     }
 
     @Test
-    void whereAHintKnowsTheLostKeyItIsNamedAndAbsent() throws IOException {
+    void lostKeyFoundInHintIsReportedAndAbsent() throws IOException {
         Path store = filled();
         Path segment = damage(store, 77);
         byte[] damaged = Files.readAllBytes(segment);
-        Run plan = Run.of("repair", "--dry-run", store);
+        CommandResult plan = CommandResult.of("repair", "--dry-run", store);
         assertTrue(plan.out().contains("key-77") && plan.out().contains("nothing was changed"), plan.out());
-        Run repair = Run.of("repair", store);
+        CommandResult repair = CommandResult.of("repair", store);
         assertEquals(0, repair.code(), repair.err());
         assertTrue(
-                repair.out().contains("lost key      key-77") && repair.out().contains("opens for writing"),
-                repair.out());
+                repair.out().contains("lost key      key-77") && repair.out().contains("writable again"), repair.out());
         assertArrayEquals(
                 damaged, Files.readAllBytes(store.resolve("quarantine").resolve(segment.getFileName())));
         assertEquals(List.of(77), missing(store));
-        assertEquals(0, Run.of("verify", store).code());
-        assertTrue(Run.of("repair", store).out().contains("nothing to repair"));
+        assertEquals(0, CommandResult.of("verify", store).code());
+        assertTrue(CommandResult.of("repair", store).out().contains("nothing to repair"));
     }
 
     @Test
-    void aStoreThatRefusesToOpenOpensAgainWithoutAnyHint() throws IOException {
+    void corruptStoreWithoutHintsOpensAfterRepair() throws IOException {
         Path store = filled();
         damage(store, 20);
         damage(store, 150);
         removeHints(store);
         assertThrows(CorruptionException.class, () -> Stave.open(store, MANUAL).close());
-        Run repair = Run.of("repair", store);
+        CommandResult repair = CommandResult.of("repair", store);
         assertEquals(0, repair.code(), repair.err());
-        assertTrue(repair.out().contains("no hint names them"), repair.out());
+        assertTrue(repair.out().contains("no hint lists them"), repair.out());
         assertEquals(List.of(20, 150), missing(store));
     }
 
     @Test
-    void aSegmentThatIsGoneTakesItsKeysAlongAndNoOthers() throws IOException {
+    void missingSegmentLosesOnlyItsOwnKeys() throws IOException {
         Path store = filled();
         Path segment = damage(store, 100);
         Files.delete(segment);
         assertThrows(CorruptionException.class, () -> Stave.open(store, MANUAL).close());
-        Run repair = Run.of("repair", "--json", store);
+        CommandResult repair = CommandResult.of("repair", "--json", store);
         assertEquals(0, repair.code(), repair.err());
         List<Integer> missing = missing(store);
         assertTrue(missing.contains(100) && missing.size() < KEYS / 2, missing.toString());
@@ -140,7 +139,7 @@ class RepairTest {
 
     /** An older value, and a deleted one, stay away although the record that hid them is lost. */
     @Test
-    void whatALostRecordHidDoesNotComeBack() throws IOException {
+    void valueShadowedByLostRecordIsNotResurrected() throws IOException {
         Path store = directory.resolve("store");
         try (Stave open = Stave.open(store, MANUAL)) {
             open.put(key(1), value(1));
@@ -156,7 +155,7 @@ class RepairTest {
         String text = new String(bytes, StandardCharsets.ISO_8859_1);
         bytes[text.indexOf("key-2")] ^= 1;
         Files.write(second, bytes);
-        assertEquals(0, Run.of("repair", store).code());
+        assertEquals(0, CommandResult.of("repair", store).code());
         try (Stave open = Stave.open(store, MANUAL)) {
             assertNull(open.get(key(1)));
             assertNull(open.get(key(2)));
@@ -177,7 +176,7 @@ class RepairTest {
 
     /** The log of a writer that was killed: its segments hang together, so what verifies in all of them is kept. */
     @Test
-    void damageInALogThatWasNeverSealedIsRepaired() throws IOException {
+    void corruptionInUnsealedLogIsRepaired() throws IOException {
         Path store = directory.resolve("store");
         Path copy = Files.createDirectory(directory.resolve("copy"));
         try (Stave open = Stave.open(store, MANUAL)) {
@@ -188,7 +187,7 @@ class RepairTest {
         }
         damage(copy, 7);
         assertThrows(CorruptionException.class, () -> Stave.open(copy, MANUAL).close());
-        Run repair = Run.of("repair", copy);
+        CommandResult repair = CommandResult.of("repair", copy);
         assertEquals(0, repair.code(), repair.err());
         try (Stave open = Stave.open(copy, MANUAL)) {
             for (int i = 0; i < 20; i++) {
@@ -199,7 +198,7 @@ class RepairTest {
 
     /** The writer puts zeros ahead of itself: they are no part of the last record, unless they are. */
     @Test
-    void aLastRecordThatEndsInZerosIsKept() throws IOException {
+    void lastRecordThatEndsInZerosIsKept() throws IOException {
         Path store = directory.resolve("store");
         Path copy = Files.createDirectory(directory.resolve("copy"));
         byte[] zeros = new byte[100];
@@ -211,7 +210,7 @@ class RepairTest {
             copy(store, copy);
         }
         damage(copy, 7);
-        assertEquals(0, Run.of("repair", copy).code());
+        assertEquals(0, CommandResult.of("repair", copy).code());
         try (Stave open = Stave.open(copy, MANUAL)) {
             assertArrayEquals(zeros, open.get(key(20)));
         }
@@ -219,7 +218,7 @@ class RepairTest {
 
     /** What this release cannot read is not damaged. */
     @Test
-    void aSegmentOfANewerReleaseIsLeftAlone() throws IOException {
+    void segmentOfNewerFormatIsNotModified() throws IOException {
         Path store = filled();
         Path segment = store.resolve("0000000000000001.seg");
         byte[] bytes = Files.readAllBytes(segment);
@@ -229,7 +228,8 @@ class RepairTest {
         crc.update(bytes, 0, 60);
         header.putInt(60, (int) crc.getValue());
         Files.write(segment, bytes);
-        for (Run run : List.of(Run.of("repair", "--dry-run", store), Run.of("repair", store))) {
+        for (CommandResult run :
+                List.of(CommandResult.of("repair", "--dry-run", store), CommandResult.of("repair", store))) {
             assertEquals(1, run.code(), run.out());
             assertTrue(run.err().contains("99"), run.err());
         }
@@ -237,10 +237,11 @@ class RepairTest {
     }
 
     @Test
-    void withoutItsManifestAStoreIsNotRepaired() throws IOException {
+    void repairRequiresTheManifest() throws IOException {
         Path store = filled();
         Files.delete(store.resolve("MANIFEST"));
-        for (Run run : List.of(Run.of("repair", "--dry-run", store), Run.of("repair", store))) {
+        for (CommandResult run :
+                List.of(CommandResult.of("repair", "--dry-run", store), CommandResult.of("repair", store))) {
             assertEquals(3, run.code(), run.err());
             assertTrue(run.err().contains("MANIFEST"), run.err());
         }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code stave scan} with bounds: only these keys, in order. */
+/** Tests that {@code stave scan} with bounds returns only the keys in range, in order. */
 class ScanInOrderTest {
 
     @TempDir
@@ -28,32 +28,33 @@ class ScanInOrderTest {
     }
 
     private void assertScan(String expected, Object... arguments) {
-        Run run = Run.of(arguments);
+        CommandResult run = CommandResult.of(arguments);
         assertEquals("", run.err());
         assertEquals(expected.replace(" ", "\n"), run.out());
         assertEquals(0, run.code());
     }
 
     @Test
-    void boundsSayWhereToBeginAndToEnd() {
+    void boundsLimitTheScan() {
         assertScan("b b1 b2 ", "scan", "--keys", "--prefix=b", store);
         assertScan("b1 b2 c ", "scan", "--keys", "--from=b1", "--to=d", store);
         assertScan("c d ", "scan", "--keys", "--from=bb", store);
         assertScan("a b ", "scan", "--keys", "--to=x", "--limit=2", store);
         assertScan("62 6231 ", "scan", "--keys", "--hex", "--prefix=62", "--limit=2", store);
-        assertEquals("b1\tvalue b1\n", Run.of("scan", "--prefix=b1", store).out());
-        assertEquals(2, Run.of("scan", "--prefix=b1", "--to=c", store).code());
+        assertEquals(
+                "b1\tvalue b1\n", CommandResult.of("scan", "--prefix=b1", store).out());
+        assertEquals(2, CommandResult.of("scan", "--prefix=b1", "--to=c", store).code());
     }
 
     @Test
-    void damagedValueIsReportedAndLeftOut() throws IOException {
+    void corruptValueIsReportedAndSkipped() throws IOException {
         Path segment = store.resolve("0000000000000001.seg");
         byte[] bytes = Files.readAllBytes(segment);
         bytes[new String(bytes, ISO_8859_1).indexOf("value b1")] ^= 1;
         Files.write(segment, bytes);
-        Run run = Run.of("scan", "--prefix=b", store);
+        CommandResult run = CommandResult.of("scan", "--prefix=b", store);
         assertEquals("b\tvalue b\nb2\tvalue b2\n", run.out());
-        assertTrue(run.err().contains("left out the key b1"), run.err());
+        assertTrue(run.err().contains("skipped the key b1"), run.err());
         assertEquals(3, run.code());
     }
 }

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The order of peers changes from round to round. */
+/** Tests that the benchmarked stores run in a different order in each round. */
 class CoordinatorTest {
     private static final List<String> ALL = List.of("a", "b", "c", "d", "e");
 
     @Test
-    void threeRoundsBeginWithThreePeers() {
+    void eachRoundStartsWithADifferentPeer() {
         Set<String> first = new HashSet<>();
         for (int round = 0; round < 3; round++) {
             List<String> turned = Coordinator.inTurn(ALL, round);
@@ -23,7 +23,7 @@ class CoordinatorTest {
     }
 
     @Test
-    void nobodyComesAfterTheSameInTwoRoundsRunning() {
+    void predecessorsDifferInConsecutiveRounds() {
         for (int round = 0; round < ALL.size(); round++) {
             Set<String> both = pairs(Coordinator.inTurn(ALL, round));
             both.retainAll(pairs(Coordinator.inTurn(ALL, round + 1)));

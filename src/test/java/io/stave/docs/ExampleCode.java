@@ -19,7 +19,7 @@ import javax.tools.JavaFileObject;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
-/** Compiles and runs the code of a page. */
+/** Compiles and runs the code examples of a documentation page. */
 final class ExampleCode {
 
     private ExampleCode() {}

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each example in the guide compiles and runs. Together they make one class, a method each. */
+/** Compiles and runs every example in the guide, each as one method of a generated class. */
 class GuideExamplesTest {
 
     /** What the examples name and do not declare, with chunks so short that the large values are small. */
@@ -151,7 +151,7 @@ class GuideExamplesTest {
     }
 
     @Test
-    void compileAndRun(@TempDir Path directory) throws Exception {
+    void examplesCompileAndRun(@TempDir Path directory) throws Exception {
         List<Block> examples = Pages.page("docs/GUIDE.md").blocks("java");
         assertTrue(examples.size() > 10, "only " + examples.size() + " examples were found");
         StringBuilder source = new StringBuilder(FRAME);

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.yaml.snakeyaml.Yaml;
 
-/** The manifests for Kubernetes are such as it takes, and run the version that is built. */
+/** Tests that the Kubernetes manifests are valid and deploy the version being built. */
 class ManifestsTest {
 
     private static final String MODELS = "io.kubernetes.client.openapi.models.";
@@ -26,7 +26,7 @@ class ManifestsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"server", "cluster", "restore"})
-    void haveTheFieldsAndTypesOfTheSchema(String name) throws Exception {
+    void manifestsMatchTheKubernetesSchema(String name) throws Exception {
         assumeTrue(isThere(MODELS + "V1Service"), "SKIPPED: the models of Kubernetes come with 'mvn test'");
         int checked = 0;
         for (Object document : new Yaml().loadAll(text(name))) {
@@ -48,7 +48,7 @@ class ManifestsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"server", "cluster", "restore"})
-    void runTheVersionThatIsBuilt(String name) {
+    void imageTagIsTheProjectVersion(String name) {
         Matcher image = IMAGE.matcher(text(name));
         assertTrue(image.find(), "there is no image");
         assertEquals(Pages.version(), image.group(1));
@@ -56,12 +56,12 @@ class ManifestsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"server", "cluster"})
-    void podWithALowDiskStaysInItsService(String name) {
+    void readinessProbeIgnoresLowDisk(String name) {
         assertEquals("/readyz?exclude=disk", inPod(name, "/containers/0/readinessProbe/httpGet/path"));
     }
 
     @Test
-    void nodesOfAClusterNeverShareAMachine() {
+    void clusterPodsHaveRequiredAntiAffinity() {
         String rule = "/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/0";
         assertEquals("kubernetes.io/hostname", inPod("cluster", rule + "/topologyKey"));
         assertEquals("stave", inPod("cluster", rule + "/labelSelector/matchLabels/app"));

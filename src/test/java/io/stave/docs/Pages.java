@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The repository as these tests see it: its Markdown pages and its Java sources. */
+/** Gives the documentation tests access to the repository's Markdown pages and Java sources. */
 final class Pages {
 
     /** Built, or not ours. */

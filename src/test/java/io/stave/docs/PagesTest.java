@@ -26,7 +26,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What the pages say exists does: links, classes and their members, commands, limits. */
+/** Checks the documentation against the code: links, classes and their members, commands and limits. */
 class PagesTest {
 
     private static final Pattern LINK = Pattern.compile("\\[[^\\]]*\\]\\(([^)\\s]+)\\)");
@@ -68,7 +68,7 @@ class PagesTest {
             Set.of("clean", "compile", "test-compile", "test", "package", "verify", "install", "deploy");
 
     @Test
-    void everyLinkLeadsSomewhere() {
+    void noLinkIsBroken() {
         List<String> broken = new ArrayList<>();
         int checked = 0;
         for (Page page : Pages.all()) {
@@ -245,7 +245,7 @@ class PagesTest {
     }
 
     @Test
-    void everyPageNamesTheVersionThatIsBuilt() {
+    void versionsInPagesMatchTheProjectVersion() {
         List<String> others = new ArrayList<>();
         int checked = 0;
         for (Page page : Pages.all()) {
@@ -262,7 +262,7 @@ class PagesTest {
     }
 
     @Test
-    void theLimitsInTheGuideAreThoseOfTheCode() {
+    void limitsInTheGuideMatchTheCode() {
         String guide = Pages.page("docs/GUIDE.md").prose();
         Options options = Options.defaults();
         MergePolicy merges = options.mergePolicy();
@@ -294,7 +294,7 @@ class PagesTest {
     }
 
     @Test
-    void theGuideNamesEveryOption() {
+    void guideMentionsEveryOption() {
         String guide = Pages.page("docs/GUIDE.md").prose();
         for (Class<?> options : List.of(Options.class, WriteOptions.class, MergePolicy.class)) {
             for (Method method : options.getMethods()) {

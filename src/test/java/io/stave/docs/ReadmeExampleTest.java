@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The example in the README is ten lines, compiles as it stands, and does what it says. */
+/** Tests that the README's ten-line example compiles unchanged and behaves as described. */
 class ReadmeExampleTest {
 
     @TempDir

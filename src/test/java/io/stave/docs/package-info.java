@@ -1,4 +1,4 @@
-/** Tests that keep the pages of the repository true. */
+/** Tests that keep the documentation consistent with the code. */
 @NullMarked
 package io.stave.docs;
 

@@ -21,8 +21,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A program that closes a store under readers, writers and merges, over and over, and looks at what they got. A process
- * of its own, for what may go wrong is a crash.
+ * A child program that repeatedly closes a store under concurrent reads, writes and merges, and checks their results.
+ * It runs in its own process because a bug here can crash the JVM.
  */
 final class CloseRaces {
 

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.ClassPaths;
-import io.stave.Proof;
 import io.stave.Stave;
+import io.stave.TestDepth;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -14,17 +14,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Closing races everything else, many times, in a process of its own. */
+/** Races {@code close} against all other operations, many times, in a child process. */
 @Tag("proof")
 class CloseRacesTest {
 
-    private static final int ROUNDS = Proof.of(15, 50, 1_000);
+    private static final int ROUNDS = TestDepth.of(15, 50, 1_000);
 
     @TempDir
     Path path;
 
     @Test
-    void closingUnderReadersWritersAndMergesHarmsNobody() throws Exception {
+    void closeIsSafeDuringReadsWritesAndMerges() throws Exception {
         run(Path.of(System.getProperty("java.home")));
     }
 

@@ -20,7 +20,7 @@ import io.stave.WriteOptions;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.write.WriteRequest;
 import java.io.IOException;
@@ -43,7 +43,8 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Closing waits for what is under way, makes everything durable, lets go of everything, and refuses what comes later.
+ * Tests that {@code close} waits for in-flight operations, makes all writes durable, releases all resources and rejects
+ * later calls.
  */
 @ExtendWith(QuietLog.class)
 class CloseTest {
@@ -78,7 +79,7 @@ class CloseTest {
     }
 
     @Test
-    void everyCallAfterCloseSaysThatTheStoreIsClosed() {
+    void everyCallAfterCloseThrowsStoreClosed() {
         store.put(KEY, VALUE);
         store.close();
         List<Executable> calls = List.of(
@@ -109,10 +110,10 @@ class CloseTest {
 
     /** It is the last thing that a close should fail for. */
     @Test
-    void wantOfMemoryForDeletingTheStatsKeepsNothingOpen() throws IOException {
+    void outOfMemoryWhileDeletingStatsLeaksNothing() throws IOException {
         store.put(KEY, VALUE);
         directory.rule((act, name, position, length) -> {
-            if (act == Act.DELETE && name.startsWith("STATS")) {
+            if (act == FileOp.DELETE && name.startsWith("STATS")) {
                 throw new OutOfMemoryError("for this test");
             }
         });
@@ -121,15 +122,15 @@ class CloseTest {
     }
 
     @Test
-    void readsInsideFinishBeforeAnythingIsFreed() throws Exception {
+    void inFlightReadsFinishBeforeMemoryIsFreed() throws Exception {
         store.put(KEY, VALUE);
-        GateDirectory.Gate gate = directory.hold(Act.TOUCH, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.TOUCH, GateDirectory::segment);
         Background<byte[]> reader = Background.run(() -> store.get(KEY));
         gate.awaitArrivals(1);
         Background<Boolean> closer = Background.start(store::close);
         Background.await(() -> closer.done() || waitsIn(closer.thread(), "Reclaimer"));
         assertFalse(closer.done());
-        assertEquals(0, directory.count(Act.RELEASE, GateDirectory::segment));
+        assertEquals(0, directory.count(FileOp.RELEASE, GateDirectory::segment));
         directory.open(gate);
         assertArrayEquals(VALUE, reader.join());
         closer.join();
@@ -169,41 +170,41 @@ class CloseTest {
      * again.
      */
     @Test
-    void theTablesOfALargeKeydirAreFreed() throws IOException {
+    void tablesOfALargeKeydirAreFreed() throws IOException {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).durability(Durability.OS));
         for (int i = 0; i < 80_000; i++) {
             store.put(("key " + i).getBytes(UTF_8), VALUE);
         }
-        assertTrue(directory.count(Act.ALLOCATE, name -> true) > 256);
+        assertTrue(directory.count(FileOp.ALLOCATE, name -> true) > 256);
         store.close();
         assertEquals(0, directory.mappings());
     }
 
     @Test
-    void whatWasNotForcedIsForced() throws IOException {
+    void unsyncedWritesAreSynced() throws IOException {
         store.put(KEY, VALUE, WriteOptions.defaults().durability(Durability.OS));
         store.put(VALUE, KEY, WriteOptions.defaults().durability(Durability.interval(Duration.ofHours(1))));
-        assertEquals(1, directory.count(Act.FORCE, GateDirectory::segment), "only the header was forced");
+        assertEquals(1, directory.count(FileOp.FORCE, GateDirectory::segment), "only the header was forced");
         store.close();
-        assertTrue(directory.count(Act.FORCE, GateDirectory::segment) >= 2);
+        assertTrue(directory.count(FileOp.FORCE, GateDirectory::segment) >= 2);
     }
 
     /** Sealing stops at the first segment that cannot be sealed, and forces none behind it. */
     @Test
-    void whatCannotBeSealedIsForced() throws Exception {
+    void segmentThatCannotBeSealedIsStillSynced() throws Exception {
         reopen(Options.defaults()
                 .mergePolicy(MergePolicy.manual())
                 .segmentLength(4096)
                 .durability(Durability.OS));
         store.put(KEY, new byte[4000]);
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, "0000000000000001.seg"::equals);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, "0000000000000001.seg"::equals);
         store.put(KEY, VALUE);
         gate.awaitArrivals(1); // the one who seals it
-        int before = directory.count(Act.FORCE, "0000000000000002.seg"::equals);
-        directory.fail(Act.CREATE, "MANIFEST.tmp"::equals, new IOException("Input/output error"));
+        int before = directory.count(FileOp.FORCE, "0000000000000002.seg"::equals);
+        directory.fail(FileOp.CREATE, "MANIFEST.tmp"::equals, new IOException("Input/output error"));
         directory.open(gate);
         store.close();
-        assertEquals(before + 1, directory.count(Act.FORCE, "0000000000000002.seg"::equals));
+        assertEquals(before + 1, directory.count(FileOp.FORCE, "0000000000000002.seg"::equals));
         open(Options.defaults().mergePolicy(MergePolicy.manual()));
         assertFalse(store.recoveryReport().clean());
         assertArrayEquals(VALUE, store.get(KEY));
@@ -211,11 +212,12 @@ class CloseTest {
 
     /** Else another process would recover what this one still writes. */
     @Test
-    void theLockIsHeldToTheLastChange() {
+    void lockIsHeldUntilTheLastFileChange() {
         store.put(KEY, VALUE, WriteOptions.defaults().durability(Durability.OS));
         List<String> unguarded = new CopyOnWriteArrayList<>();
         AtomicInteger asked = new AtomicInteger();
-        Set<Act> changes = EnumSet.of(Act.CREATE, Act.WRITE, Act.EXTEND, Act.RENAME, Act.FORCE, Act.FORCE_NAMES);
+        Set<FileOp> changes =
+                EnumSet.of(FileOp.CREATE, FileOp.WRITE, FileOp.EXTEND, FileOp.RENAME, FileOp.FORCE, FileOp.FORCE_NAMES);
         directory.rule((act, name, position, length) -> {
             if (changes.contains(act)) {
                 asked.incrementAndGet();
@@ -234,8 +236,8 @@ class CloseTest {
 
     /** What goes wrong is told, and the store is closed nevertheless: it can be opened again. */
     @Test
-    void lockAndMemoryAreLetGoWhateverFails() throws IOException {
-        for (Act act : List.of(Act.FORCE, Act.CLOSE, Act.FORCE_NAMES, Act.CREATE, Act.RENAME)) {
+    void lockAndMemoryAreReleasedAfterAnyFailure() throws IOException {
+        for (FileOp act : List.of(FileOp.FORCE, FileOp.CLOSE, FileOp.FORCE_NAMES, FileOp.CREATE, FileOp.RENAME)) {
             store.put(KEY, VALUE, WriteOptions.defaults().durability(Durability.OS));
             GateDirectory.Rule rule = directory.fail(act, name -> true, new IOException("Input/output error"));
             try {
@@ -251,9 +253,9 @@ class CloseTest {
     }
 
     @Test
-    void whatIsUnderWayFinishesAndWhatComesLaterIsRefused() throws Exception {
+    void inFlightWritesFinishAndLaterOnesAreRejected() throws Exception {
         store.put(KEY, VALUE);
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         Background<Long> leader = Background.run(() -> store.put(KEY, "1".getBytes(UTF_8)));
         gate.awaitArrivals(1);
         Background<Long> follower = Background.run(() -> store.put(KEY, "2".getBytes(UTF_8)));
@@ -282,9 +284,9 @@ class CloseTest {
     }
 
     @Test
-    void writersThatWaitForRoomAreRefused() throws Exception {
+    void writersBlockedOnFullQueueAreRejected() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         CompletableFuture<Long> large = store.putAsync(KEY, new byte[WriteRequest.LARGE + 1]);
         gate.awaitArrivals(1);
         List<Background<CompletableFuture<Long>>> waiting = new ArrayList<>();
@@ -313,9 +315,9 @@ class CloseTest {
     }
 
     @Test
-    void canBeDoneInACallback() throws Exception {
+    void closeMayBeCalledFromACallback() throws Exception {
         store.put(KEY, VALUE);
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, GateDirectory::segment); // or else it might run here
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment); // or else it might run here
         CompletableFuture<Boolean> closed = store.putAsync(KEY, VALUE).thenApply(version -> {
             store.close();
             return refused(() -> store.get(KEY));
@@ -329,12 +331,12 @@ class CloseTest {
 
     /** The one who closes waits for the callback, so the callback must not wait for the one who closes. */
     @Test
-    void inACallbackAndOutsideAtOnceDoesNotDeadlock() throws Exception {
+    void concurrentCloseInAndOutsideCallbackDoesNotDeadlock() throws Exception {
         for (int round = 0; round < 10; round++) {
             CompletableFuture<Void> inCallback = new CompletableFuture<>();
             CompletableFuture<Void> go = new CompletableFuture<>();
             store.put(KEY, VALUE);
-            GateDirectory.Gate gate = directory.hold(Act.FORCE, GateDirectory::segment); // or else it might run here
+            GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment); // or else it might run here
             CompletableFuture<Void> closed = store.putAsync(KEY, VALUE).thenAccept(version -> {
                 inCallback.complete(null);
                 go.join();
@@ -352,9 +354,9 @@ class CloseTest {
     }
 
     @Test
-    void severalClosersAllReturnWhenItIsClosed() throws Exception {
+    void concurrentCloseCallsAllWaitForCompletion() throws Exception {
         store.put(KEY, VALUE);
-        GateDirectory.Gate gate = directory.hold(Act.RENAME, name -> true);
+        GateDirectory.Gate gate = directory.hold(FileOp.RENAME, name -> true);
         List<Background<Boolean>> closers = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             closers.add(Background.start(store::close));
@@ -371,9 +373,9 @@ class CloseTest {
 
     /** A writer that the completion of futures holds up is let go, as is a refused one. */
     @Test
-    void asynchronousWritersThatWaitForRoomAreRefused() throws Exception {
+    void asyncWritersBlockedOnFullQueueAreRejected() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         CompletableFuture<Long> first = store.putAsync(KEY, new byte[60 * 1024]);
         gate.awaitArrivals(1);
         Background<CompletableFuture<Long>> blocked = Background.run(() -> store.putAsync(
@@ -387,12 +389,12 @@ class CloseTest {
     }
 
     @Test
-    void endsARunningMerge() throws Exception {
+    void closeCancelsARunningMerge() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).segmentLength(4096));
         for (int i = 0; i < 100; i++) {
             store.put(KEY, new byte[100]);
         }
-        GateDirectory.Gate gate = directory.hold(Act.READ, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.READ, GateDirectory::segment);
         AtomicBoolean ended = new AtomicBoolean();
         Background<Boolean> merge = Background.start(() -> {
             assertThrows(StoreClosedException.class, () -> store.merge());
@@ -415,7 +417,7 @@ class CloseTest {
     }
 
     @Test
-    void anInterruptedCloserClosesEverything() throws IOException {
+    void closeCompletesOnAnInterruptedThread() throws IOException {
         store.put(KEY, VALUE, WriteOptions.defaults().durability(Durability.OS));
         Thread.currentThread().interrupt();
         store.close();

@@ -11,11 +11,11 @@ import io.stave.StoreFailedException;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A close that finds no memory lets go of everything all the same. */
+/** Tests that {@code close} releases all resources even when it runs out of memory. */
 class CloseWithoutMemoryTest {
 
     @Test
@@ -26,7 +26,7 @@ class CloseWithoutMemoryTest {
         store.put(new byte[] {1}, new byte[] {2});
         int[] manifests = {0}; // the first one seals the segment, the second one ends the close
         gate.rule((act, name, position, length) -> {
-            if (act == Act.CREATE && name.equals("MANIFEST.tmp") && ++manifests[0] == 2) {
+            if (act == FileOp.CREATE && name.equals("MANIFEST.tmp") && ++manifests[0] == 2) {
                 throw new OutOfMemoryError("simulated");
             }
         });

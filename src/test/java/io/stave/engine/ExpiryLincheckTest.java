@@ -23,10 +23,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The clock is one more thing that threads share: every answer could have been given by calls made one after the other,
- * ticks of the clock among them, while sweeps and merges run all the time.
+ * Checks linearizability with expiry. Clock ticks are operations too, and sweeps and merges run continuously.
  *
- * <p>As in {@link StoreLincheckTest}, under stress only, and one store serves all invocations.
+ * <p>As in {@link StoreLincheckTest}, only stress mode is used, and all invocations share one store.
  */
 @Param(name = "key", gen = IntGen.class, conf = "0:1")
 @Param(name = "value", gen = IntGen.class, conf = "1:4")
@@ -197,7 +196,7 @@ public class ExpiryLincheckTest {
     }
 
     @Test
-    void everyAnswerIsLinearizableWhileTheClockTicksAndMergesRun() throws Exception {
-        StressBesideMerges.check(ExpiryLincheckTest::store, Model.class, ExpiryLincheckTest.class);
+    void operationsAreLinearizableWithExpiryAndMerges() throws Exception {
+        StressWithMerges.check(ExpiryLincheckTest::store, Model.class, ExpiryLincheckTest.class);
     }
 }

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Values expire in the millisecond they were told to, for every method, and what has expired is absent. */
+/** Tests that values expire at the exact millisecond, and that every method treats an expired value as absent. */
 class ExpiryTest {
 
     private static final long START = 1_700_000_000_000L;
@@ -49,7 +49,7 @@ class ExpiryTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @AfterEach
@@ -66,7 +66,7 @@ class ExpiryTest {
 
     /** Asks in every way there is. */
     @Test
-    void compareAndSetKeepsAnExpiryThatIsNamedAndNoOther() {
+    void compareAndSetKeepsExpiryOnlyIfPassedAgain() {
         store.put(KEY, VALUE, SECOND);
         Entry expiring = store.getEntry(KEY);
         store.compareAndSet(
@@ -97,7 +97,7 @@ class ExpiryTest {
     }
 
     @Test
-    void aValueIsVisibleUpToTheMillisecondBeforeItsExpiry() {
+    void valueIsVisibleUntilTheMillisecondBeforeExpiry() {
         store.put(KEY, VALUE, SECOND);
         store.put(OTHER, VALUE, WriteOptions.defaults().expiry(Instant.ofEpochMilli(START + 2000)));
         clock.set(START + 999);
@@ -112,7 +112,7 @@ class ExpiryTest {
     }
 
     @Test
-    void whatHasExpiredIsAMiss() {
+    void expiredValueCountsAsAMiss() {
         store.put(KEY, VALUE, SECOND);
         assertTrue(shows(store, KEY));
         assertEquals(9, store.stats().operations().hits());
@@ -124,7 +124,7 @@ class ExpiryTest {
     }
 
     @Test
-    void anEntrySaysWhenItExpires() {
+    void entryReportsItsExpiry() {
         store.put(KEY, VALUE, SECOND);
         store.put(OTHER, VALUE);
         assertEquals(Instant.ofEpochMilli(START + 1000), store.getEntry(KEY).expiry());
@@ -135,7 +135,7 @@ class ExpiryTest {
     }
 
     @Test
-    void aPutThatSaysNothingNeverExpires() {
+    void putWithoutExpiryNeverExpires() {
         store.put(KEY, VALUE, SECOND);
         store.put(KEY, OTHER);
         clock.set(Long.MAX_VALUE);
@@ -144,7 +144,7 @@ class ExpiryTest {
     }
 
     @Test
-    void largeValuesExpireToo() {
+    void largeValuesAlsoExpire() {
         byte[] large = new byte[WriteRequest.LARGE + 1];
         store.put(KEY, large, SECOND);
         store.putAsync(OTHER, large, SECOND).join();
@@ -158,7 +158,7 @@ class ExpiryTest {
     }
 
     @Test
-    void whatHasExpiredStaysHiddenAfterAnOpenFromHintsAndFromScans() throws IOException {
+    void expiredValueStaysHiddenAfterHintOrScanRecovery() throws IOException {
         store.put(KEY, VALUE, SECOND);
         store.put(OTHER, VALUE, SECOND.timeToLive(Duration.ofSeconds(3)));
         store.close();
@@ -176,7 +176,7 @@ class ExpiryTest {
     }
 
     @Test
-    void instantsAndDurationsOfAnyLengthAreTaken() {
+    void extremeInstantsAndDurationsAreAccepted() {
         store.put(KEY, VALUE, SECOND.timeToLive(Duration.ofSeconds(Long.MAX_VALUE)));
         store.put(OTHER, VALUE, SECOND.expiry(Instant.MAX));
         assertTrue(shows(store, KEY));
@@ -194,7 +194,7 @@ class ExpiryTest {
     }
 
     @Test
-    void aPutThatHasExpiredAlreadyOverwritesWhatWasThere() {
+    void alreadyExpiredPutOverwritesOldValue() {
         store.put(KEY, VALUE);
         store.put(KEY, OTHER, SECOND.expiry(Instant.ofEpochMilli(START - 1)));
         assertFalse(shows(store, KEY));
@@ -205,7 +205,7 @@ class ExpiryTest {
     // ---- conditions
 
     @Test
-    void conditionsFindWhatHasExpiredAbsent() {
+    void conditionsTreatExpiredValueAsAbsent() {
         long version = store.put(KEY, VALUE, SECOND);
         clock.advance(999);
         assertEquals(0, store.putIfAbsent(KEY, OTHER));
@@ -222,7 +222,7 @@ class ExpiryTest {
     }
 
     @Test
-    void conditionsHoldOnWhatHasNotExpired() {
+    void conditionsMatchUnexpiredValue() {
         long first = store.putIfAbsent(KEY, VALUE, SECOND);
         clock.advance(999);
         long second = store.compareAndSet(KEY, first, OTHER, SECOND);
@@ -235,7 +235,7 @@ class ExpiryTest {
     }
 
     @Test
-    void deletesAnswerThatWhatHasExpiredIsAbsent() {
+    void deleteReportsExpiredValueAsAbsent() {
         store.put(KEY, VALUE, SECOND);
         store.put(OTHER, VALUE, SECOND);
         clock.advance(999);
@@ -250,7 +250,7 @@ class ExpiryTest {
 
     /** A clock that was ahead is mended: what was deleted meanwhile must not return. */
     @Test
-    void whatWasDeletedAfterItsExpiryDoesNotReturnWithTheClock() {
+    void deletedExpiredValueStaysGoneIfClockGoesBack() {
         store.put(KEY, VALUE, SECOND);
         store.put(OTHER, VALUE, SECOND);
         store.put(VALUE, VALUE, SECOND);
@@ -269,7 +269,7 @@ class ExpiryTest {
     }
 
     @Test
-    void asynchronousDeletesOfWhatHasNotExpiredAreApplied() {
+    void asyncDeleteRemovesUnexpiredValue() {
         store.putAsync(KEY, VALUE, SECOND).join();
         assertTrue(store.deleteAsync(KEY).join() > 0);
         assertFalse(shows(store, KEY));
@@ -277,7 +277,7 @@ class ExpiryTest {
 
     /** Nothing says whether a record has expired that does not verify; a delete gets rid of it. */
     @Test
-    void aDamagedRecordThatExpiresCanBeDeletedAndIsNotHidden() throws IOException {
+    void corruptExpiringRecordIsReportedAndDeletable() throws IOException {
         long version = store.put(KEY, VALUE, SECOND);
         store.close();
         byte[] segment = directory.content("0000000000000001.seg");
@@ -297,7 +297,7 @@ class ExpiryTest {
     // ---- batches
 
     @Test
-    void putsOfABatchExpireEachInItsTime() {
+    void eachPutInABatchHasItsOwnExpiry() {
         store.put(OTHER, VALUE, SECOND.timeToLive(Duration.ofDays(1)));
         store.apply(new Batch()
                 .put(KEY, VALUE, SECOND)
@@ -318,7 +318,7 @@ class ExpiryTest {
     }
 
     @Test
-    void conditionsOfABatchFindWhatHasExpiredAbsent() {
+    void batchConditionsTreatExpiredValueAsAbsent() {
         long version = store.put(KEY, VALUE, SECOND);
         assertFalse(store.apply(new Batch().require(KEY, Stave.NO_VERSION).put(OTHER, VALUE))
                 .applied());
@@ -332,7 +332,7 @@ class ExpiryTest {
 
     /** Two values that expire together are never one there and one not, however fast the clock goes. */
     @Test
-    void aBatchIsJudgedByOneTimeAndLivesFromOneTime() {
+    void batchUsesOneTimeForConditionsAndOneForExpiry() {
         store.close();
         store = Engine.open(new SimulatedDirectory(), options.clock(hasty()), true);
         for (int i = 0; i < 20; i++) {
@@ -362,7 +362,7 @@ class ExpiryTest {
     // ---- setExpiry
 
     @Test
-    void setExpiryChangesTheExpiryAndNothingElse() {
+    void setExpiryChangesOnlyTheExpiry() {
         long version = store.put(KEY, VALUE);
         long second = store.setExpiry(KEY, Instant.ofEpochMilli(START + 50));
         assertTrue(second > version);
@@ -376,7 +376,7 @@ class ExpiryTest {
     }
 
     @Test
-    void setExpiryToNullHasAValueLiveForEver() {
+    void setExpiryToNullRemovesTheExpiry() {
         store.put(KEY, VALUE, SECOND);
         long version = store.setExpiry(KEY, null, SECOND);
         clock.set(Long.MAX_VALUE);
@@ -386,7 +386,7 @@ class ExpiryTest {
     }
 
     @Test
-    void setExpiryOfWhatIsAbsentDoesNothing() {
+    void setExpiryOfAbsentKeyDoesNothing() {
         assertEquals(0, store.setExpiry(KEY, null));
         store.put(KEY, VALUE, SECOND);
         clock.advance(1000);
@@ -398,7 +398,7 @@ class ExpiryTest {
     }
 
     @Test
-    void setExpiryToThePastHidesAtOnce() {
+    void setExpiryInThePastHidesValueImmediately() {
         store.put(KEY, VALUE);
         assertTrue(store.setExpiry(KEY, Instant.ofEpochMilli(START)) > 0);
         assertFalse(shows(store, KEY));
@@ -406,7 +406,7 @@ class ExpiryTest {
 
     /** It rewrites what it has read only if nobody wrote in between. */
     @Test
-    void setExpiryLosesNoWriteThatComesInBetween() throws Exception {
+    void setExpiryLosesNoConcurrentWrite() throws Exception {
         store.close();
         store = Engine.open(new SimulatedDirectory(), options, false);
         store.put(KEY, ByteBuffer.allocate(4).array());
@@ -434,7 +434,7 @@ class ExpiryTest {
      * would have expired.
      */
     @Test
-    void aValueThatWasRenewedInTimeIsNeverMissed() {
+    void valueRenewedBeforeExpiryIsNeverAMiss() {
         AtomicReference<Runnable> meanwhile = new AtomicReference<>();
         InstantSource slow = () -> {
             Runnable action = meanwhile.getAndSet(null);
@@ -477,7 +477,7 @@ class ExpiryTest {
 
     /** The place where a reader found something expired means nothing to its next read, in whatever store. */
     @Test
-    void whatOneReadFoundExpiredIsForgottenByTheNext() {
+    void expiryCheckKeepsNoStateBetweenReads() {
         TestClock otherClock = new TestClock(START);
         try (Stave other = Engine.open(new SimulatedDirectory(), options.clock(otherClock), true)) {
             store.put(KEY, VALUE, SECOND);

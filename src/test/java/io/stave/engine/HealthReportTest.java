@@ -26,7 +26,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a probe is told in each state that a store may be in. */
+/** Tests the health report in each state of a store. */
 @ExtendWith(QuietLog.class)
 class HealthReportTest {
 
@@ -40,7 +40,7 @@ class HealthReportTest {
     }
 
     @Test
-    void storeThatDoesItsWorkIsReady() {
+    void healthyStoreIsReady() {
         try (Stave store = open()) {
             store.put(Keys.value(1, 8), Keys.value(1, 100));
             StoreHealth health = store.health();
@@ -75,7 +75,7 @@ class HealthReportTest {
     }
 
     @Test
-    void failedForceStopsWritesAndIsNamed() {
+    void failedFsyncStopsWritesAndIsReported() {
         try (Stave store = open()) {
             store.put(Keys.value(1, 8), Keys.value(1, 100));
             disk.failFrom(1, Fault.EIO.on(Fault.Call.FORCE));
@@ -89,7 +89,7 @@ class HealthReportTest {
             assertFalse(health.ready());
             assertEquals(1, health.problems().size());
             String problem = health.problems().get(0);
-            assertTrue(problem.contains(disk.path().toString()) && problem.contains("force failed"), problem);
+            assertTrue(problem.contains(disk.path().toString()) && problem.contains("fsync failed"), problem);
             assertTrue(problem.contains("open it again"), problem);
             assertTrue(health.describe().startsWith("Live, but not ready\n"), health.describe());
         }
@@ -97,12 +97,12 @@ class HealthReportTest {
 
     /** A write of which nobody knows how far it came stops the store as well, though no force failed. */
     @Test
-    void anotherFailureStopsWritesButIsNoFailedForce() throws IOException {
+    void otherFatalErrorIsNotReportedAsFailedFsync() throws IOException {
         GateDirectory gated = new GateDirectory(disk);
         try (Stave store = Engine.open(gated, OPTIONS, true)) {
             store.put(Keys.value(1, 8), Keys.value(1, 100));
             GateDirectory.Rule broken = gated.rule((act, name, position, length) -> {
-                if (act == GateDirectory.Act.WRITE) {
+                if (act == GateDirectory.FileOp.WRITE) {
                     throw new IllegalStateException("nobody knows how much was written");
                 }
             });
@@ -120,7 +120,7 @@ class HealthReportTest {
      * here.
      */
     @Test
-    void storeWhoseWritesFailForNowIsNotReadyUntilOneSucceeds() {
+    void transientWriteFailureMakesStoreUnreadyUntilSuccess() {
         try (Stave store = open()) {
             disk.failFrom(1, Fault.EIO.on(Fault.Call.CREATE));
             assertThrows(StoreIOException.class, () -> store.put(Keys.value(1, 8), Keys.value(1, 100)));
@@ -134,7 +134,7 @@ class HealthReportTest {
     }
 
     @Test
-    void tightDiskIsToldOfBeforePutsAreRefused() {
+    void lowDiskIsReportedBeforePutsAreRejected() {
         disk.capacity(120_000);
         try (Stave store = open()) {
             boolean low = false;
@@ -184,7 +184,7 @@ class HealthReportTest {
     }
 
     @Test
-    void diskThatCannotBeAskedHasNoHeadroom() {
+    void unknownFreeSpaceMakesStoreUnready() {
         try (Stave store = open()) {
             disk.failFrom(1, Fault.EIO.on(Fault.Call.SPACE));
             StoreHealth health = store.health();
@@ -198,7 +198,7 @@ class HealthReportTest {
     }
 
     @Test
-    void damageIsNamedAndConcernsItsOwnKeyAlone() throws IOException {
+    void corruptionIsReportedAndAffectsOnlyItsKey() throws IOException {
         try (Stave store = open()) {
             for (int i = 0; i < 20; i++) {
                 store.put(Keys.value(i, 8), Keys.value(i, 700));

@@ -16,18 +16,18 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeAll;
 
-/** A store that a test of an old bug runs on. */
+/** Base fixture for the regression tests of bugs known from other Bitcask implementations. */
 abstract class HistoricBugs {
 
     static final Options OPTIONS = Options.defaults().segmentLength(4096);
-    static final WriteOptions UNFORCED = WriteOptions.defaults().durability(Durability.OS);
+    static final WriteOptions UNSYNCED = WriteOptions.defaults().durability(Durability.OS);
 
     SimulatedDirectory directory = new SimulatedDirectory();
     Stave store = Engine.open(directory, OPTIONS, true);
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     void reopen() {

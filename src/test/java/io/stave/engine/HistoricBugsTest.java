@@ -27,14 +27,14 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Bugs that other stores of this family had, each by the number it has in the list of what was learnt from them; merges
- * have a list of their own.
+ * Regression tests for bugs that other Bitcask implementations had, numbered as in the list of lessons learned from
+ * them. Merge bugs are in {@link HistoricMergeBugsTest}.
  */
 class HistoricBugsTest extends HistoricBugs {
 
     /** Bug 4, Infinispan ISPN-5753 and ISPN-14104: a rebuild took the first value found, and its counters drifted. */
     @Test
-    void bug04RebuildTakesTheNewestRecordAndCountsEveryByte() throws IOException {
+    void bug04RecoveryKeepsNewestRecordAndCountsAllBytes() throws IOException {
         for (int i = 0; i < 60; i++) {
             store.put(Keys.key(i % 7), Keys.value(i, 300));
             if (i % 5 == 0) {
@@ -76,7 +76,7 @@ class HistoricBugsTest extends HistoricBugs {
 
     /** Bug 6, HaloDB: a value of length zero made repair cut 21 synced records to 10. */
     @Test
-    void bug06EmptyValueEndsNoLog() {
+    void bug06EmptyValueDoesNotEndTheLog() {
         for (int i = 0; i < 21; i++) {
             store.put(key("k" + i), new byte[i == 10 ? 0 : 5]);
         }
@@ -92,7 +92,7 @@ class HistoricBugsTest extends HistoricBugs {
      * followed.
      */
     @Test
-    void bug09FailedAppendMisaddressesNothing() {
+    void bug09FailedAppendDoesNotShiftLaterOffsets() {
         store.put(key("before"), new byte[] {1});
         for (int bytes : new int[] {0, 1, 19, 20, 100, 500}) {
             directory.failAt(1, Fault.shortWrite(bytes));
@@ -111,9 +111,9 @@ class HistoricBugsTest extends HistoricBugs {
 
     /** Bug 10, bitcask#212: keys were rebuilt from records whose checksum failed, and hints had none. */
     @Test
-    void bug10NoKeyComesFromARecordOrAHintThatDoesNotVerify() throws IOException {
+    void bug10CorruptRecordOrHintYieldsNoKey() throws IOException {
         store.put(key("first"), new byte[] {1});
-        store.put(key("torn"), new byte[] {2}, UNFORCED);
+        store.put(key("torn"), new byte[] {2}, UNSYNCED);
         Operation last = directory.unsynced().get(directory.unsynced().size() - 1);
         directory = directory.crash(CrashState.torn(last.index(), last.length() - 1));
         store = Engine.open(directory, OPTIONS, true);
@@ -140,10 +140,10 @@ class HistoricBugsTest extends HistoricBugs {
 
     /** Bug 12, bitcask#272: the sync option was silently not applied. */
     @Test
-    void bug12SyncIsAppliedAsAskedForStoreAndWrite() {
+    void bug12StoreAndWriteDurabilityAreHonoured() {
         WriteOptions sync = WriteOptions.defaults().durability(Durability.SYNC);
         assertTrue(forced(() -> store.put(key("a"), new byte[1])));
-        assertFalse(forced(() -> store.put(key("a"), new byte[1], UNFORCED)));
+        assertFalse(forced(() -> store.put(key("a"), new byte[1], UNSYNCED)));
         assertTrue(forced(() -> store.delete(key("a"))));
         store.close();
         directory = directory.afterCrash(CrashState.everything());
@@ -176,7 +176,7 @@ class HistoricBugsTest extends HistoricBugs {
 
     /** Bug 13, bitcask#174 and #180: one slow fold froze the keydir and blocked all deletes. */
     @Test
-    void bug13ReaderThatTakesItsTimeHoldsNobodyUp() {
+    void bug13SlowReaderBlocksNoOtherOperation() {
         store.put(key("k"), new byte[] {1, 2, 3});
         store.put(key("gone"), new byte[10]);
         byte[] read = store.read(key("k"), (value, version) -> {
@@ -193,7 +193,7 @@ class HistoricBugsTest extends HistoricBugs {
 
     /** Bug 14: three of them gave up ordering by the wall clock. */
     @Test
-    void bug14VersionsAreCountedAndNotTimed() {
+    void bug14VersionsAreSequenceNumbersNotTimestamps() {
         List<Long> versions = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             versions.add(store.put(key("k"), new byte[i]));
@@ -205,7 +205,7 @@ class HistoricBugsTest extends HistoricBugs {
 
     /** Bug 15, bitcask#113: zero-byte files piled up. */
     @Test
-    void bug15CrashesLeaveNoFilesToPileUp() throws IOException {
+    void bug15RepeatedCrashesDoNotAccumulateFiles() throws IOException {
         for (int i = 0; i < 40; i++) {
             store.put(key("k"), new byte[100]);
             store.put(key("k"), new byte[3900]);
@@ -223,7 +223,7 @@ class HistoricBugsTest extends HistoricBugs {
 
     /** Bug 15, bitcask#163: a bad lock file blocked the start. */
     @Test
-    void bug15WhatIsInTheLockFilesBlocksNobody() {
+    void bug15GarbageInLockFilesDoesNotBlockOpen() {
         store.put(key("k"), new byte[1]);
         for (byte[] garbage : List.of(new byte[0], new byte[100_000], "pid=x\nsince=yesterday\n=\n".getBytes())) {
             directory = directory.crash(CrashState.everything());
@@ -236,7 +236,7 @@ class HistoricBugsTest extends HistoricBugs {
 
     /** Bug 16, bitcask: a value that begins like the mark of a tombstone read as deleted. */
     @Test
-    void bug16NoValueIsTakenForAnythingElse() throws IOException {
+    void bug16ValueIsNeverMistakenForMetadata() throws IOException {
         store.put(key("k"), new byte[] {1});
         store.delete(key("k"));
         // Everything the store itself writes: header, sync markers, a put, a tombstone; and zeros.
@@ -246,7 +246,7 @@ class HistoricBugsTest extends HistoricBugs {
             values.add(java.util.Arrays.copyOfRange(image, cut, image.length));
         }
         for (int i = 0; i < values.size(); i++) {
-            store.put(key("image " + i), values.get(i), UNFORCED);
+            store.put(key("image " + i), values.get(i), UNSYNCED);
         }
         powerCutThatKeepsAll();
         store.merge();

@@ -24,14 +24,14 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
- * Bugs in the merges of other stores of this family, each by the number it has in the list of what was learnt from
- * them.
+ * Regression tests for merge bugs that other Bitcask implementations had, numbered as in the list of lessons learned
+ * from them.
  */
 class HistoricMergeBugsTest extends HistoricBugs {
 
     /** Bug 1, bitcask#82: a partial merge dropped a tombstone whose put lived in a file that was not merged. */
     @Test
-    void bug01PartialMergeDoesNotBringADeletedKeyBack() {
+    void bug01PartialMergeDoesNotResurrectDeletedKey() {
         store.put(key("k"), new byte[50]); // segment 1
         fill("f1");
         store.delete(key("k")); // segment 3
@@ -66,7 +66,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
 
     /** Bug 3, bitcask#148: a merge wrote to a higher file id than a racing put, and the order of ids was believed. */
     @Test
-    void bug03CopyOfAnOlderRecordInALaterSegmentDoesNotWin() {
+    void bug03OlderRecordCopiedToLaterSegmentDoesNotWin() {
         store.close();
         directory = new SimulatedDirectory();
         GateDirectory gated = new GateDirectory(directory);
@@ -81,7 +81,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
         }
         Thread merger = Thread.currentThread();
         gated.rule((act, name, position, length) -> {
-            if (act == GateDirectory.Act.CREATE
+            if (act == GateDirectory.FileOp.CREATE
                     && name.equals("0000000000000004.hint.tmp")
                     && Thread.currentThread() == merger) {
                 // The copy is in segment 4, and nothing points at it yet.
@@ -107,10 +107,10 @@ class HistoricMergeBugsTest extends HistoricBugs {
 
     /** Bug 5, HaloDB: the old file was unlinked while the file with the newer record had never been forced. */
     @Test
-    void bug05OldRecordGoesOnlyWhenTheNewerOneIsForced() {
+    void bug05OldRecordIsDroppedOnlyAfterNewOneIsSynced() {
         store.put(key("k"), new byte[] {1});
         fill("f1");
-        store.put(key("k"), new byte[] {2}, UNFORCED);
+        store.put(key("k"), new byte[] {2}, UNSYNCED);
         assertEquals(List.of(1L), store.merge(List.of(1L)).inputs());
         powerCut();
         assertArrayEquals(new byte[] {2}, store.get(key("k")));
@@ -118,7 +118,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
 
     /** Bug 7, rosedb: remove, then rename, file by file; a crash between deleted the merged file at the next open. */
     @Test
-    void bug07CrashBetweenAnyTwoNameOperationsOfAMergeLosesNothing() {
+    void bug07CrashBetweenRenamesAndDeletesLosesNothing() {
         for (int i = 0; i < 16; i++) {
             store.put(Keys.key(i % 6), Keys.value(i, 700));
         }
@@ -147,10 +147,10 @@ class HistoricMergeBugsTest extends HistoricBugs {
 
     /** Bug 8, pogreb: compaction unlinked its source without forcing the copy. */
     @Test
-    void bug08SourceOfAMergeGoesOnlyWhenTheCopyIsForced() {
-        store.put(key("live"), new byte[] {7}, UNFORCED);
-        store.put(key("dead"), new byte[3000], UNFORCED);
-        store.put(key("dead"), new byte[] {8}, UNFORCED);
+    void bug08InputIsDeletedOnlyAfterOutputIsSynced() {
+        store.put(key("live"), new byte[] {7}, UNSYNCED);
+        store.put(key("dead"), new byte[3000], UNSYNCED);
+        store.put(key("dead"), new byte[] {8}, UNSYNCED);
         store.merge();
         powerCut();
         assertArrayEquals(new byte[] {7}, store.get(key("live")));
@@ -159,7 +159,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
 
     /** Bug 8, pogreb again: roll never forced the old segment. */
     @Test
-    void bug08ForceOfTheNewSegmentForcesTheOldOneToo() {
+    void bug08SyncOfNewSegmentAlsoSyncsTheOldOne() {
         store.close();
         directory = new SimulatedDirectory();
         GateDirectory slow = new GateDirectory(directory);
@@ -168,14 +168,14 @@ class HistoricMergeBugsTest extends HistoricBugs {
         boolean[] open = {false};
         slow.rule((act, name, position, length) -> {
             synchronized (gate) {
-                while (act == GateDirectory.Act.CREATE && name.contains(".hint") && !open[0]) {
+                while (act == GateDirectory.FileOp.CREATE && name.contains(".hint") && !open[0]) {
                     waitOn(gate);
                 }
             }
         });
         store = Engine.open(slow, OPTIONS, false);
         for (int i = 0; i < 6; i++) {
-            store.put(key("k" + i), new byte[1500], UNFORCED);
+            store.put(key("k" + i), new byte[1500], UNSYNCED);
         }
         store.put(key("last"), new byte[1], WriteOptions.defaults().durability(Durability.SYNC));
         SimulatedDirectory after = directory.afterCrash(CrashState.syncedOnly());
@@ -199,7 +199,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
 
     /** Bug 11, bitcask: a merge skipped corrupt records, then deleted the input that held them. */
     @Test
-    void bug11InputWithADamagedRecordIsNotDeleted() throws IOException {
+    void bug11InputWithCorruptRecordIsNotDeleted() throws IOException {
         store.put(key("damaged"), new byte[100]);
         store.put(key("sound"), new byte[] {1});
         store.put(key("sound"), new byte[] {2});

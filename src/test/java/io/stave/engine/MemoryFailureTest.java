@@ -15,7 +15,7 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.Silence;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,8 +25,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * What happens when there is no memory off the heap: a typed failure where it is needed, nothing where it only serves a
- * hint.
+ * Tests off-heap allocation failures: they cause a typed exception where the memory is required, and no error where it
+ * is only for a hint.
  */
 class MemoryFailureTest {
 
@@ -41,7 +41,7 @@ class MemoryFailureTest {
 
     @BeforeAll
     static void fill() {
-        Silence.please();
+        Silence.enable();
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = Engine.open(directory, OPTIONS, true)) {
             putKeys(store, 0, KEYS);
@@ -64,7 +64,7 @@ class MemoryFailureTest {
     }
 
     @Test
-    void openingWithoutMemoryFailsByNameAndGivesEverythingBack() {
+    void openWithoutMemoryFailsCleanlyWithTypedError() {
         long calls = 1;
         for (long n = 1; calls > 0; n = n < 4 ? n + 1 : n * 3) {
             SimulatedDirectory directory = directory();
@@ -85,7 +85,7 @@ class MemoryFailureTest {
      * scans.
      */
     @Test
-    void anErrorAnywhereInAnOpenLeavesNothingBehind() throws IOException {
+    void errorAtAnyPointOfOpenLeaksNothing() throws IOException {
         SimulatedDirectory made = new SimulatedDirectory();
         try (Stave store = Engine.open(made, OPTIONS, true)) {
             for (int segment = 0; segment < 3; segment++) {
@@ -114,7 +114,7 @@ class MemoryFailureTest {
         GateDirectory directory = new GateDirectory(files);
         AtomicInteger left = new AtomicInteger(operation);
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
-            if (act != Act.CLOSE && act != Act.RELEASE && left.decrementAndGet() == 0) {
+            if (act != FileOp.CLOSE && act != FileOp.RELEASE && left.decrementAndGet() == 0) {
                 throw new OutOfMemoryError("for this test, at " + act + " " + name);
             }
         });
@@ -130,7 +130,7 @@ class MemoryFailureTest {
     }
 
     @Test
-    void keydirThatCannotGrowStopsTheStoreAndLosesNothing() {
+    void keydirGrowthFailureStopsStoreWithoutDataLoss() {
         SimulatedDirectory directory = directory();
         int written = KEYS;
         try (Stave store = Engine.open(directory, OPTIONS, true)) {
@@ -174,7 +174,7 @@ class MemoryFailureTest {
     }
 
     @Test
-    void hintIsLeftOutIfThereIsNoMemoryToBuildIt() {
+    void hintIsSkippedWhenOutOfMemory() {
         SimulatedDirectory directory = directory();
         try (Stave store = Engine.open(directory, OPTIONS, true)) {
             putKeys(store, 0, KEYS);
@@ -191,7 +191,7 @@ class MemoryFailureTest {
     }
 
     @Test
-    void openingSealsWithoutAHintIfThereIsNoMemoryToBuildIt() {
+    void recoverySealsWithoutHintWhenOutOfMemory() {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = Engine.open(directory, OPTIONS, true);
         // As many as the first segment of a store can hold.

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A writer harms no other store: not one that has got the path of its own, and not its own once another process may
- * have it.
+ * Tests that a writer never modifies another store that has taken over its path, nor its own store after losing the
+ * lock.
  */
 @ExtendWith(QuietLog.class)
 class MovedStoreTest {
@@ -36,7 +36,7 @@ class MovedStoreTest {
     Path root;
 
     @Test
-    void writerOfAMovedStoreGoesOnThereAndLeavesTheNewOneAlone() throws IOException {
+    void writerFollowsMovedDirectoryAndIgnoresOldPath() throws IOException {
         assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "there is no /proc/self/fd");
         Path path = root.resolve("data");
         Path moved = root.resolve("data.old");
@@ -60,7 +60,7 @@ class MovedStoreTest {
     }
 
     @Test
-    void writerThatHasLostItsLockStopsWithTheReasonAndTouchesNothing() throws IOException {
+    void writerStopsWithoutWritingAfterLosingItsLock() throws IOException {
         Stave store = Stave.open(root);
         store.put(KEY, KEY);
         Files.delete(root.resolve("LOCK"));
@@ -76,7 +76,7 @@ class MovedStoreTest {
 
     /** As a move to another file system does. Whatever is written then is lost, so nothing more may be acknowledged. */
     @Test
-    void writerWhoseDirectoryIsDeletedStops() throws IOException {
+    void writerStopsIfItsDirectoryIsDeleted() throws IOException {
         Path path = root.resolve("data");
         Stave store = Stave.open(path);
         store.put(KEY, KEY);

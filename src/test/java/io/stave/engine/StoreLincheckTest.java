@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every answer of the store could have been given by calls made one after the other: writes of all durabilities,
- * batches, conditions and reads, while tiny segments are rolled, sealed and merged all the time.
+ * Checks that writes of every durability, batches, conditional writes and reads are linearizable while tiny segments
+ * are continuously rolled, sealed and merged.
  *
- * <p>Under stress only: the model checker cannot hold the threads of the store itself. One store serves all
- * invocations, each of which begins with its keys absent.
+ * <p>Only stress mode is used, because the model checker cannot control the store's own threads. All invocations share
+ * one store, and each starts with its keys absent.
  */
 @Param(name = "key", gen = IntGen.class, conf = "0:2")
 @Param(name = "value", gen = IntGen.class, conf = "1:4")
@@ -270,7 +270,7 @@ public class StoreLincheckTest {
     }
 
     @Test
-    void everyAnswerIsLinearizableWhileMergesRun() throws Exception {
-        StressBesideMerges.check(StoreLincheckTest::store, Model.class, StoreLincheckTest.class);
+    void operationsAreLinearizableDuringMerges() throws Exception {
+        StressWithMerges.check(StoreLincheckTest::store, Model.class, StoreLincheckTest.class);
     }
 }

@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a listener is told, on which thread and in which order, and what it may do. */
+/** Tests which events a listener receives, on which thread and in which order, and what it is allowed to do. */
 @ExtendWith(QuietLog.class)
 class StoreListenerTest {
 
@@ -109,7 +109,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void rollsAndMergesAreToldInOrderOnOneThreadBeforeTheCloseReturns() {
+    void eventsArriveInOrderOnOneThreadBeforeCloseReturns() {
         MergeReport report;
         List<SegmentStats> segments;
         try (Stave store = open(new Recorder())) {
@@ -136,7 +136,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void mergesOfTheBackgroundAreToldOf() {
+    void backgroundMergesAreReported() {
         Options options = OPTIONS.mergePolicy(MergePolicy.automatic()).listener(new Recorder());
         try (Stave store = Engine.open(disk, options, false)) {
             Background.await(() -> {
@@ -148,7 +148,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void damageThatAMergeMeetsIsToldOf() throws IOException {
+    void corruptionFoundByMergeIsReported() throws IOException {
         String file;
         try (Stave store = open(new Recorder())) {
             put(store, 0, 20);
@@ -162,7 +162,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void damageThatReadsAndSnapshotsMeetIsToldOfOncePerPlace() throws IOException {
+    void corruptionFoundByReadsIsReportedOncePerLocation() throws IOException {
         SegmentStats first;
         try (Stave store = open(StoreListener.NONE)) {
             put(store, 0, 20);
@@ -213,7 +213,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void diskThatGetsLowAndHasRoomAgainIsToldOf() {
+    void lowDiskAndItsRecoveryAreReported() {
         disk.capacity(120_000);
         try (Stave store = open(new Recorder())) {
             assertThrows(StoreFullException.class, () -> put(store, 0, 10_000));
@@ -228,7 +228,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void stoppedStoreIsToldOfOnceWithTheFirstFailure() {
+    void stopIsReportedOnceWithTheFirstFailure() {
         try (Stave store = open(new Recorder())) {
             put(store, 0, 1);
             disk.failFrom(1, Fault.EIO.on(Fault.Call.FORCE));
@@ -243,7 +243,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void listenerThatThrowsHarmsNothingAndHearsOn() {
+    void throwingListenerKeepsReceivingEvents() {
         StoreListener broken = new Recorder() {
             @Override
             void then(Object notice) {
@@ -269,7 +269,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void listenerThatHangsHoldsNobodyUp() throws Exception {
+    void hangingListenerDoesNotBlockTheStore() throws Exception {
         CountDownLatch hangs = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
         StoreListener slow = new Recorder() {
@@ -327,7 +327,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void withoutAListenerThereIsNoThread() {
+    void noThreadIsStartedWithoutAListener() {
         try (Stave store = open(StoreListener.NONE)) {
             put(store, 0, 20);
             assertTrue(Thread.getAllStackTraces().keySet().stream()

@@ -12,7 +12,7 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** If the system gives the process no more threads, the store does without them until there are some again. */
+/** Tests that the store keeps working while the OS refuses to create threads, and starts its threads once it can. */
 @ExtendWith(QuietLog.class)
 class ThreadShortageTest {
 
@@ -64,7 +64,7 @@ class ThreadShortageTest {
 
     /** Files and mappings grow, segments are full, and an interval has to be kept. */
     @Test
-    void writesSucceedAndAreDurableWithoutAThread() {
+    void writesAreDurableWithoutBackgroundThreads() {
         NO_THREADS.set(true);
         try (Stave store =
                 Engine.open(directory, OPTIONS.durability(Durability.interval(Duration.ofMillis(1))), false)) {
@@ -82,14 +82,14 @@ class ThreadShortageTest {
 
     /** Otherwise readers in other processes would not see it before the segment is full. */
     @Test
-    void whatWasWrittenLastIsForcedWhenThereIsAThreadAgain() {
+    void pendingWritesAreSyncedOnceThreadsAreAvailable() {
         NO_THREADS.set(true);
         try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false)) {
             put(store, 0, 1);
             NO_THREADS.remove();
-            int forces = directory.count(Act.FORCE, GateDirectory::segment);
+            int forces = directory.count(FileOp.FORCE, GateDirectory::segment);
             put(store, 1, 2);
-            Background.await(() -> directory.count(Act.FORCE, GateDirectory::segment) > forces);
+            Background.await(() -> directory.count(FileOp.FORCE, GateDirectory::segment) > forces);
         }
     }
 }

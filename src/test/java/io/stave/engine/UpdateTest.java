@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Updates lose no write of others, and keep the expiry where they are to. */
+/** Tests that read-modify-write operations lose no concurrent write, and keep the expiry when asked to. */
 class UpdateTest {
 
     private static final byte[] KEY = {1};
@@ -67,7 +67,7 @@ class UpdateTest {
 
     /** Beside increments there are deletes and plain puts, which the updates have to take notice of. */
     @Test
-    void countersOfSeveralThreadsAddUp() throws Exception {
+    void concurrentIncrementsAddUp() throws Exception {
         int threads = 4;
         int keys = 3;
         AtomicLongArray model = new AtomicLongArray(keys);
@@ -108,7 +108,7 @@ class UpdateTest {
     }
 
     @Test
-    void updateBeginsAgainWhereSomebodyWroteInBetween() {
+    void updateRetriesAfterConcurrentWrite() {
         AtomicInteger calls = new AtomicInteger();
         byte[] result = store.update(KEY, value -> {
             if (calls.incrementAndGet() == 1) {
@@ -124,7 +124,7 @@ class UpdateTest {
     }
 
     @Test
-    void functionThatAlwaysWritesItsKeyIsNotCalledForEver() {
+    void functionThatWritesItsOwnKeyIsNotRetriedForever() {
         AtomicInteger calls = new AtomicInteger();
         assertThrows(
                 IllegalStateException.class,
@@ -139,7 +139,7 @@ class UpdateTest {
 
     /** One has failed and tries again; another one comes and waits for it instead of getting in its way. */
     @Test
-    void whoComesLaterWaitsForWhoHasFailed() throws Exception {
+    void retryingUpdateHasPriorityOverNewOnes() throws Exception {
         AtomicInteger calls = new AtomicInteger();
         CountDownLatch again = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
@@ -175,7 +175,7 @@ class UpdateTest {
     }
 
     @Test
-    void interruptedUpdateIsCarriedThrough() {
+    void updateCompletesOnAnInterruptedThread() {
         Thread.currentThread().interrupt();
         AtomicInteger calls = new AtomicInteger();
         store.update(KEY, value -> {
@@ -208,7 +208,7 @@ class UpdateTest {
     }
 
     @Test
-    void everyWayToWriteCanKeepTheExpiry() throws IOException {
+    void synchronousWritesCanKeepTheExpiry() throws IOException {
         store.put(KEY, VALUE, MINUTE);
         Instant expiry = store.getEntry(KEY).expiry();
         clock.advance(1000);
@@ -236,7 +236,7 @@ class UpdateTest {
 
     /** So a limit of requests a minute takes one call. */
     @Test
-    void expiryOfTheOptionsIsThatOfTheFirstPut() {
+    void keepExpiryAppliesTimeToLiveOnlyToNewKeys() {
         WriteOptions window = MINUTE.keepExpiry(true);
         store.increment(KEY, 1, window);
         clock.advance(59_999);
@@ -250,14 +250,14 @@ class UpdateTest {
     }
 
     @Test
-    void whatReadsNothingRefusesToKeepTheExpiry() {
+    void asyncPutAndBatchRejectKeepExpiry() {
         assertThrows(IllegalArgumentException.class, () -> store.putAsync(KEY, VALUE, KEEP));
         assertThrows(IllegalArgumentException.class, () -> new Batch().put(KEY, VALUE, KEEP));
         assertThrows(IllegalArgumentException.class, () -> store.apply(new Batch().put(KEY, VALUE), KEEP));
     }
 
     @Test
-    void asynchronousWritesCanHaveConditions() {
+    void asyncWritesSupportConditions() {
         long version = store.putIfAbsentAsync(KEY, VALUE).join();
         assertEquals(version, store.getEntry(KEY).version());
         assertEquals(Stave.NO_VERSION, store.putIfAbsentAsync(KEY, LARGE).join());
@@ -270,7 +270,7 @@ class UpdateTest {
     }
 
     @Test
-    void streamedValueKeepsTheExpiryThatIsThereAtItsCommit() throws IOException {
+    void streamedValueKeepsTheExpiryCurrentAtCommit() throws IOException {
         try (BlobWriter writer = store.openWriter(KEY, KEEP)) {
             writer.stream().write(LARGE);
             store.put(KEY, VALUE, MINUTE);

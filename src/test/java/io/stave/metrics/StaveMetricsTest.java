@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What Prometheus gets to see of a store. */
+/** Tests the metrics of a store as Prometheus scrapes them. */
 class StaveMetricsTest {
 
     private static final Options OPTIONS = Options.defaults().mergePolicy(MergePolicy.manual());
@@ -92,7 +92,7 @@ class StaveMetricsTest {
     }
 
     @Test
-    void scrapeShowsTheFiguresOfTheStore() {
+    void scrapeReportsStoreStatistics() {
         try (Stave store = Stave.open(directory, OPTIONS)) {
             metrics(store, "orders").bindTo(registry);
             work(store);
@@ -131,7 +131,7 @@ class StaveMetricsTest {
     }
 
     @Test
-    void distributionOfForcesKeepsItsCountItsSumAndItsBounds() {
+    void fsyncDistributionKeepsCountSumAndBounds() {
         try (Stave store = Stave.open(directory, OPTIONS)) {
             metrics(store, "orders").bindTo(registry);
             work(store);
@@ -186,7 +186,7 @@ class StaveMetricsTest {
     }
 
     @Test
-    void storeIsAskedOnceForAScrapeOfAllMeters() {
+    void statsAreFetchedOncePerScrape() {
         try (Stave store = Stave.open(directory, OPTIONS)) {
             metrics(counted(store), "orders").bindTo(registry);
             assertEquals(0, asked.get(), "nobody has scraped");
@@ -200,7 +200,7 @@ class StaveMetricsTest {
     }
 
     @Test
-    void closedStoreIsNotLiveAndItsCountersStay() {
+    void closedStoreIsNotLiveAndKeepsItsCounters() {
         try (Stave store = Stave.open(directory, OPTIONS)) {
             metrics(store, "orders").bindTo(registry);
             work(store);
@@ -215,7 +215,7 @@ class StaveMetricsTest {
     }
 
     @Test
-    void storeThatWasClosedBeforeTheFirstScrapeHasNoFigures() {
+    void storeClosedBeforeFirstScrapeHasNoValues() {
         try (Stave store = Stave.open(directory, OPTIONS)) {
             metrics(store, "orders").bindTo(registry);
         }
@@ -230,7 +230,7 @@ class StaveMetricsTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void storeThatWasOpenedAgainIsShownWhicheverMetersAreClosedFirst(boolean closedFirst) {
+    void reopenedStoreIsReportedInAnyMeterCloseOrder(boolean closedFirst) {
         StaveMetrics before;
         try (Stave store = Stave.open(directory, OPTIONS)) {
             before = metrics(store, "orders");
@@ -258,7 +258,7 @@ class StaveMetricsTest {
     }
 
     @Test
-    void storesInOneRegistryAreToldApartAndTakenOutAlone() {
+    void storesInOneRegistryAreIndependent() {
         try (Stave store = Stave.open(directory, OPTIONS);
                 ReadOnlyStave reader = Stave.openReadOnly(directory, OPTIONS)) {
             store.put(bytes("key"), bytes("value"));

@@ -21,7 +21,7 @@ class MutantsTest {
             .toList();
 
     @Test
-    void everyEditChangesOnePlaceInTheCode() throws IOException {
+    void everyEditMatchesExactlyOnePlace() throws IOException {
         List<String> wrong = new ArrayList<>();
         for (Mutant mutant : MUTANTS) {
             for (Mutant.Edit edit : mutant.edits()) {

@@ -14,10 +14,7 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.StandardLocation;
 import javax.tools.ToolProvider;
 
-/**
- * Compiles mutated sources against the classes that are there, into a directory to be put before them on the class
- * path.
- */
+/** Compiles mutated sources against the existing classes, into a directory that goes before them on the class path. */
 final class Mutation {
 
     private Mutation() {}

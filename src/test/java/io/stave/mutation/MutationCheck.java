@@ -22,11 +22,11 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A command, not a part of the build: {@code mvn test -Dtest=MutationCheck}. Each mutant of the list is compiled, and
- * the tests that are said to convict it run against it in a process of their own; one of them must fail. First they all
- * run against the code as it is, and pass.
+ * Runs mutation testing on demand, outside the normal build: {@code mvn test -Dtest=MutationCheck}. Each mutant is
+ * compiled, and its listed tests run against it in a separate process; at least one must fail. The same tests must
+ * first pass on the unmodified code.
  *
- * <p>{@code -Dstave.mutants=REGEX} chooses some by their names.
+ * <p>{@code -Dstave.mutants=REGEX} selects mutants by name.
  */
 class MutationCheck {
 
@@ -67,12 +67,12 @@ class MutationCheck {
     }
 
     @TestFactory
-    Stream<DynamicTest> everyMutantIsConvicted() {
+    Stream<DynamicTest> everyMutantIsKilled() {
         List<Mutant> mutants = mutants().stream().filter(this::chooses).toList();
         TreeSet<String> tests = new TreeSet<>();
         mutants.forEach(mutant -> tests.addAll(mutant.tests()));
         Stream<DynamicTest> control = Stream.of(DynamicTest.dynamicTest(
-                "the code as it is passes", () -> assertEquals(Jury.INNOCENT, judge(null, tests))));
+                "the code as it is passes", () -> assertEquals(MutantTestRunner.EXIT_SURVIVED, judge(null, tests))));
         return Stream.concat(
                 control, mutants.stream().map(mutant -> DynamicTest.dynamicTest(mutant.name(), () -> convict(mutant))));
     }
@@ -81,10 +81,10 @@ class MutationCheck {
         Path classes = Files.createTempDirectory(scratch, "mutant");
         Mutation.compile(mutant, classes);
         int verdict = judge(classes, mutant.tests());
-        if (verdict == Jury.INNOCENT) {
+        if (verdict == MutantTestRunner.EXIT_SURVIVED) {
             fail("'" + mutant + "' was not noticed by " + mutant.tests());
         }
-        assertEquals(Jury.GUILTY, verdict);
+        assertEquals(MutantTestRunner.EXIT_KILLED, verdict);
     }
 
     /** Runs the tests, against the classes of a mutant if there are any. */
@@ -104,7 +104,7 @@ class MutationCheck {
                 "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",
                 "-cp",
                 classes == null ? classPath : classes + File.pathSeparator + classPath,
-                Jury.class.getName()));
+                MutantTestRunner.class.getName()));
         tests.forEach(test -> command.add(testsBySimpleName.get(test)));
         Path output = Files.createTempFile(scratch, "jury", ".txt");
         Process jury = new ProcessBuilder(command)
@@ -114,7 +114,7 @@ class MutationCheck {
         try {
             if (!jury.waitFor(patienceSeconds(), TimeUnit.SECONDS)) {
                 System.out.println("  the tests hang");
-                return Jury.GUILTY;
+                return MutantTestRunner.EXIT_KILLED;
             }
         } finally {
             jury.destroyForcibly().waitFor();
@@ -125,9 +125,9 @@ class MutationCheck {
 
     private static void report(Path output, int verdict) throws IOException {
         List<String> lines = Files.readAllLines(output);
-        if (verdict == Jury.GUILTY) {
+        if (verdict == MutantTestRunner.EXIT_KILLED) {
             lines.stream()
-                    .filter(line -> line.startsWith(Jury.CONVICTED_BY))
+                    .filter(line -> line.startsWith(MutantTestRunner.KILLED_BY))
                     .forEach(line -> System.out.println("  " + line));
         } else {
             lines.forEach(line -> System.out.println("  | " + line));

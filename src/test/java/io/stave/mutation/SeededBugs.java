@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Bugs of a cluster that tests of whole clusters are to find, from the list {@code seeded.txt}. Each breaks a promise
- * under some fault or load, and leaves a cluster alone that nothing happens to.
+ * The cluster bugs listed in {@code seeded.txt}, which the full cluster tests must find. Each breaks a guarantee under
+ * some fault or load, but does not affect an undisturbed cluster.
  */
 public final class SeededBugs {
 

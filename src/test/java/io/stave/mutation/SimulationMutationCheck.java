@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Likewise a command: {@code mvn test -Dtest=SimulationMutationCheck}. The simulations of a cluster have to notice each
- * changed line of {@code simulated.txt}, and the seeded bugs that name them, without a scenario for any.
+ * Runs mutation testing of the cluster simulations on demand: {@code mvn test -Dtest=SimulationMutationCheck}. The
+ * simulations must detect each mutant in {@code simulated.txt} and each seeded bug that names them, without a dedicated
+ * scenario.
  */
 class SimulationMutationCheck extends MutationCheck {
 

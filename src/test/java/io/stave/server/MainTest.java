@@ -20,7 +20,7 @@ class MainTest {
 
     /** Netty logs a warning both for a missing network card and for a machine id that it cannot parse. */
     @Test
-    void nettyNeedsNoNetworkCard() {
+    void nettyNeedsNoNetworkInterface() {
         Properties system = new Properties();
         Main.prepareLog(system);
         assertEquals(6, MacAddressUtil.parseMAC(system.getProperty("io.netty.machineId")).length);

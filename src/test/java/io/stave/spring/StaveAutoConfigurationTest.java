@@ -41,7 +41,7 @@ class StaveAutoConfigurationTest {
     }
 
     @Test
-    void springBootFindsIt() {
+    void autoConfigurationIsDiscovered() {
         List<String> found = new ArrayList<>();
         ImportCandidates.load(AutoConfiguration.class, getClass().getClassLoader())
                 .forEach(found::add);
@@ -49,7 +49,7 @@ class StaveAutoConfigurationTest {
     }
 
     @Test
-    void theStoreIsOpenAsLongAsTheApplication() {
+    void storeLifecycleFollowsTheApplicationContext() {
         List<HealthIndicator> kept = new ArrayList<>();
         withDirectory().run(context -> {
             context.getBean(Stave.class).put(KEY, KEY);
@@ -71,7 +71,7 @@ class StaveAutoConfigurationTest {
     }
 
     @Test
-    void nothingHappensWithoutADirectory() {
+    void noStoreIsOpenedWithoutADirectory() {
         application.run(
                 context -> assertTrue(context.getBeansOfType(StaveReader.class).isEmpty()));
     }
@@ -92,7 +92,7 @@ class StaveAutoConfigurationTest {
     }
 
     @Test
-    void aStoreOfTheApplicationTakesItsPlace() {
+    void userDefinedStoreBeanTakesPrecedence() {
         try (Stave own = Stave.open(directory.resolve("own"))) {
             withDirectory().withBean("own", Stave.class, () -> own).run(context -> {
                 assertSame(own, context.getBean(StaveReader.class));

@@ -58,7 +58,7 @@ class StaveCacheMetricsTest {
     }
 
     @Test
-    void anApplicationStartsWithoutARegistryAndWithoutMicrometer() {
+    void applicationStartsWithoutRegistryOrMicrometer() {
         application.run(context -> assertNull(context.getStartupFailure()));
         application
                 .withClassLoader(new FilteredClassLoader("io.micrometer"))

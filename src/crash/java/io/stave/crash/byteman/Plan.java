@@ -1,6 +1,6 @@
 package io.stave.crash.byteman;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.crash.byteman.OperationWorkload.Operation;
 import io.stave.crash.byteman.Rule.Kind;
 import io.stave.crash.byteman.Rule.Phase;
@@ -31,7 +31,7 @@ final class Plan {
         this.all = all;
         this.selector = selector;
         List<Rule> targets = all.stream().filter(rule -> !isCompanion(rule)).toList();
-        List<Rule> chosen = selector == null ? Proof.some(targets, SAMPLE) : select(targets, selector);
+        List<Rule> chosen = selector == null ? TestDepth.some(targets, SAMPLE) : select(targets, selector);
         for (Rule rule : targets) {
             // Derived for unselected rules too, so that every run rejects an invalid setting.
             List<Experiment> own = experiments(rule);
@@ -51,7 +51,7 @@ final class Plan {
     private void addCombined(String ending, List<Rule> delays, List<Phase> phases, boolean closes) {
         List<Rule> rules =
                 delays.stream().filter(rule -> phases.contains(rule.phase())).toList();
-        int runs = rules.size() < 2 ? 0 : Integer.getInteger("stave.crash.delays", Proof.of(1, 2, 50));
+        int runs = rules.size() < 2 ? 0 : Integer.getInteger("stave.crash.delays", TestDepth.of(1, 2, 50));
         for (int run = 1; run <= runs; run++) {
             String name = rules.size() + " delays together, " + ending + (runs > 1 ? " #" + run : "");
             experiments.add(new Experiment(name, rules, List.of(), Experiment.WORKLOAD, 1, Experiment.NOTHING, closes));

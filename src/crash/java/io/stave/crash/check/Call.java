@@ -7,17 +7,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One call of a client, for one key: what was asked, what was answered, and when both was. A batch is as many calls as
- * it has writes, all with the times of the batch.
+ * One client operation on one key: its arguments, result and timing. A batch is recorded as one call per write, all
+ * with the batch's times.
  *
- * @param id of the call; the value that a put or compare-and-set writes is known by it
- * @param expected the version that is the condition, 0 for absence; for the kinds that have one
- * @param start when it was made, on the monotonic clock
- * @param end when it was answered; if it never was, when its process had ended for certain
- * @param answered whether it was answered
- * @param version of a write, the version it was given, 0 if it was refused or deleted nothing; of a read, that of the
- *     value, 0 if absent
- * @param value of a read, the id of the call that wrote what was read
+ * @param id the call's ID, which also identifies the value written by a put or compare-and-set
+ * @param expected for conditional kinds, the expected version, or 0 for an absent key
+ * @param start the invocation time on the monotonic clock
+ * @param end the completion time or, if the call never returned, a time by which its process had certainly died
+ * @param answered whether the call returned
+ * @param version for a write, the version assigned, or 0 if it was rejected or deleted nothing; for a read, the value's
+ *     version, or 0 if absent
+ * @param value for a read, the ID of the call that wrote the value
  */
 public record Call(
         Kind kind, int key, long id, long expected, long start, long end, boolean answered, long version, long value) {

@@ -15,11 +15,11 @@ import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store must hold, as told by the journals of all runs over it: for each key its last acknowledged write, and
- * the writes that may or may not have happened: the one that was under way when its thread died, and those answered
- * when the disk was gone already.
+ * The expected contents of a store, derived from the journals of all runs on it. For each key it holds the last
+ * acknowledged write and the indeterminate ones: the write in flight when its thread died, and those acknowledged after
+ * the disk was cut off.
  *
- * <p>Judging a reopened store settles the open questions: what it holds from then on must stay.
+ * <p>Checking a reopened store resolves the indeterminate writes: whatever it holds then must persist.
  */
 public final class History {
 
@@ -137,7 +137,7 @@ public final class History {
     }
 
     private static String batch(String[] line) {
-        return Integer.parseInt(line[1]) / Values.KEYS_APART + ":" + line[2];
+        return Integer.parseInt(line[1]) / Values.KEY_STRIDE + ":" + line[2];
     }
 
     /** A key proves that a batch was applied, or that it was not. */

@@ -12,25 +12,25 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What one thread of a workload meant to do, was told and has seen: one line each, handed to the operating system
- * before the thread goes on. The death of the process takes back nothing of it; a last line without its end is ignored.
+ * The log of one workload thread's intents, results and observations. Each line is written to the operating system
+ * before the thread continues, so it survives the death of the process. An unterminated last line is ignored.
  *
  * <pre>
- *   put KEY COUNT LENGTH         is about to be tried
- *   delete KEY COUNT             is about to be tried
- *   batchput KEY COUNT LENGTH    is about to be tried, together with all others of this writer that have the same count
+ *   put KEY COUNT LENGTH         about to be issued
+ *   delete KEY COUNT             about to be issued
+ *   batchput KEY COUNT LENGTH    about to be issued, in one batch with this writer's other lines of the same count
  *   batchdelete KEY COUNT        likewise
- *   ack KEY COUNT TIME VERSION   was acknowledged; version 0: it deleted nothing
- *   not KEY COUNT TIME           was refused by an exception that promises that nothing happened
- *   seen KEY COUNT TIME VERSION  a reader got this
- *   gone KEY COUNT TIME VERSION  a reader had got this, and now the key is absent
- *   call KEY ID KIND EXPECTED TIME    is about to be called: see {@link Call}
- *   answer KEY ID TIME VERSION VALUE  was answered
- *   refused KEY ID TIME               was answered that nothing was done, for the sake of another write of its batch
+ *   ack KEY COUNT TIME VERSION   acknowledged; version 0 means that nothing was deleted
+ *   not KEY COUNT TIME           rejected by an exception that guarantees that it had no effect
+ *   seen KEY COUNT TIME VERSION  a reader observed this value
+ *   gone KEY COUNT TIME VERSION  a reader had observed this value, and now the key is absent
+ *   call KEY ID KIND EXPECTED TIME    about to be invoked; see {@link Call}
+ *   answer KEY ID TIME VERSION VALUE  returned
+ *   refused KEY ID TIME               had no effect, because of another write in its batch
  * </pre>
  *
- * The time is that of the monotonic clock, which all processes share, and was taken after the store had answered, or
- * before a call.
+ * <p>Times come from the monotonic clock, which all processes share. They are taken after the store returns, or before
+ * a call.
  */
 public final class Journal implements Closeable {
 

@@ -10,11 +10,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients did with one key of a cluster, and whether one order explains all answers: each operation takes effect
- * once, between its start and its end. One without an answer does so at any time after its start, or never.
+ * The history of one key in a cluster, with a linearizability check: each operation must take effect once, between its
+ * start and its end. An operation without a response may take effect at any time after its start, or never.
  *
- * <p>{@link KeyOrder} searches for that order. A write without an answer matters only if somebody saw its value, for
- * every value is written once.
+ * <p>{@link KeyOrder} searches for such an order. Every value is written only once, so a write without a response
+ * matters only if a client observed its value.
  */
 public final class KeyHistory {
 

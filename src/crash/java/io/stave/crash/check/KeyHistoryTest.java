@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The judge of a single key: it acquits a cluster that is right, and convicts each way of being wrong. */
+/** Tests that the single-key checker accepts correct histories and detects each kind of bug. */
 class KeyHistoryTest {
 
     private static final int HISTORIES = 100;
@@ -111,7 +111,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void historiesOfACorrectClusterAreExplained() {
+    void correctHistoriesAreAccepted() {
         for (int seed = 0; seed < HISTORIES; seed++) {
             assertEquals(List.of(), run(seed, seed % 2 == 0, null).violations(), "seed " + seed);
         }
@@ -119,7 +119,7 @@ class KeyHistoryTest {
 
     @ParameterizedTest
     @EnumSource
-    void eachBugIsConvicted(Bug bug) {
+    void everyBugIsDetected(Bug bug) {
         boolean counts = bug == Bug.ADDS_TWICE || bug == Bug.COUNTS_BACKWARDS;
         int convicted = 0;
         for (int seed = 0; seed < HISTORIES; seed++) {
@@ -130,7 +130,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void lostWritesAndOldAnswersAreCalledSo() {
+    void lostWritesAndStaleReadsAreReportedAsSuch() {
         KeyHistory history = new KeyHistory("key");
         history.add(new Operation(Kind.WRITE, 0, 1, 0, 10, "a", false));
         history.add(new Operation(Kind.WRITE, 0, 2, 20, 30, "b", false));
@@ -145,7 +145,7 @@ class KeyHistoryTest {
 
     /** Clients turn to other keys while the histories are judged, but some are still waiting for an answer then. */
     @Test
-    void whatIsUnderWayWhileAHistoryIsSettledIsNoViolation() {
+    void operationsInFlightWhileSettlingAreNotViolations() {
         KeyHistory history = new KeyHistory("key");
         Operation write = new Operation(Kind.WRITE, 0, 2, 35, KeyHistory.NEVER, "b", false);
         Operation replace = new Operation(Kind.REPLACE, 1, 3, 36, KeyHistory.NEVER, "c", false);
@@ -173,7 +173,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void readsOfOneNodeAreAsOldAsItSays() {
+    void localReadsAreNoStalerThanTheReportedLag() {
         Operation first = operation(Kind.WRITE, 1, 0, 10);
         Operation second = operation(Kind.WRITE, 2, 20, 30);
         assertEquals(
@@ -192,7 +192,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void whatAReadHasShownAfterADoubtStays() {
+    void indeterminateWriteMustPersistOnceRead() {
         Operation write = operation(Kind.WRITE, 2, 20, KeyHistory.NEVER);
         Operation add = operation(Kind.ADD, 0, 20, KeyHistory.NEVER);
         for (long value : new long[] {1, 0}) {
@@ -214,7 +214,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void conditionsSayNothingWhereAWriteWithoutAnAnswerMayHaveMetThem() {
+    void conditionsAreNotCheckedAfterAnIndeterminateWrite() {
         Operation change = operation(Kind.CHANGE, 2, 20, 30);
         Operation mismatch = operation(Kind.MISMATCH, 0, 20, 30);
         for (Operation conditional : List.of(change, mismatch)) {

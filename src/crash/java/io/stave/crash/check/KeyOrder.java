@@ -14,14 +14,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Searches for an order of the operations on a key that explains all answers: those over the Redis protocol tell no
- * versions. It is quick because every value is written once: reads come as soon as their value is there, and a value
- * that somebody will still see cannot be overwritten yet.
+ * Searches for a linearization of the operations on one key. A search is needed because Redis replies carry no
+ * versions. It is fast because every value is written only once: reads are placed as soon as their value is current,
+ * and a value that a later read observes cannot be overwritten yet.
  */
 final class KeyOrder {
 
-    private static final long PATIENCE_SECONDS = 20;
-    private static final int SHOWN = 16;
+    private static final long SEARCH_TIMEOUT_SECONDS = 20;
+    private static final int MAX_SHOWN = 16;
 
     /** Which operations have taken effect, and what the key has then. */
     private record Position(BitSet done, long state) {}
@@ -49,15 +49,15 @@ final class KeyOrder {
 
     /** What is wrong; empty if there is such an order. */
     List<String> violations() {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SEARCH_TIMEOUT_SECONDS);
         Deque<Position> open = new ArrayDeque<>();
         Set<Position> tried = new HashSet<>();
         Position furthest = new Position(new BitSet(), KeyHistory.ABSENT);
         open.push(new Position(new BitSet(), KeyHistory.ABSENT));
         while (!open.isEmpty()) {
             if (System.nanoTime() > deadline) {
-                return List.of(
-                        key + ": " + sorted.size() + " operations cannot be judged in " + PATIENCE_SECONDS + " s");
+                return List.of(key + ": " + sorted.size() + " operations cannot be judged in " + SEARCH_TIMEOUT_SECONDS
+                        + " s");
             }
             Position position = follow(open.pop());
             if (position == null) {
@@ -181,7 +181,7 @@ final class KeyOrder {
         same.subList(Math.max(0, same.size() - 3), same.size())
                 .forEach(operation -> text.append("\n    ").append(operation.text(origin)));
         text.append("\n  and around them:");
-        for (int i = Math.max(0, first - SHOWN); i < Math.min(sorted.size(), first + SHOWN); i++) {
+        for (int i = Math.max(0, first - MAX_SHOWN); i < Math.min(sorted.size(), first + MAX_SHOWN); i++) {
             if (!left.contains(i)) {
                 text.append("\n    ")
                         .append(furthest.done.get(i) ? "done: " : "later: ")

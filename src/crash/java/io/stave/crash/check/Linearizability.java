@@ -13,17 +13,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges a recorded history: whether for each key there is one order of all calls, in which each takes effect between
- * its start and its end, that gives the answers that were given. A call whose process ended before the answer took
+ * Checks a recorded history for per-key linearizability: there must be an order of all calls, each taking effect
+ * between its start and its end, that produces the recorded results. A call whose process died before it returned took
  * effect by then, or never.
  *
- * <p>In general that is a search. Here it is not, because the store says in which order writes took effect: by their
- * versions. What is left is to see that the order agrees with the clock and with what everybody saw. A write is
- * <em>established</em> once it was answered, or once a reader was shown it: from then on nothing older may be shown, by
- * any process, after any crash.
+ * <p>In general this requires a search. Here versions give the order of writes, so it remains only to check that this
+ * order agrees with real time and with all reads. A write is <em>established</em> once it has been acknowledged or
+ * read. From then on no process may observe anything older, even after a crash.
  *
- * <p>What it cannot see: where writes lie that were never answered and never read. A key that is absent may be so by
- * such a delete.
+ * <p>Limitation: writes that were neither acknowledged nor read cannot be placed in the order. Such a delete may be the
+ * reason that a key is absent.
  */
 public final class Linearizability {
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The judge of histories: it acquits those of a store that is right, and convicts each way of being wrong. */
+/** Tests that the linearizability checker accepts correct histories and detects each kind of bug. */
 class LinearizabilityTest {
 
     private static final int HISTORIES = 200;
@@ -25,7 +25,7 @@ class LinearizabilityTest {
     /** Half of the calls are made before a crash at this time, and half after it. */
     private static final long CRASH = 10_000;
 
-    private static final int LONGEST = 120;
+    private static final int MAX_DURATION = 120;
 
     /** How a store may be wrong. */
     private enum Bug {
@@ -77,8 +77,9 @@ class LinearizabilityTest {
             for (int i = 0; i < CALLS; i++) {
                 boolean first = i < CALLS / 2;
                 boolean last = first && random.nextInt(10) == 0;
-                long start = last ? CRASH - 1 - random.nextInt(LONGEST) : random.nextLong(CRASH) + (first ? 0 : CRASH);
-                long end = start + 1 + random.nextInt(LONGEST);
+                long start =
+                        last ? CRASH - 1 - random.nextInt(MAX_DURATION) : random.nextLong(CRASH) + (first ? 0 : CRASH);
+                long end = start + 1 + random.nextInt(MAX_DURATION);
                 boolean answered = !first || end < CRASH;
                 Kind kind = Kind.values()[random.nextInt(Kind.values().length)];
                 Call call =
@@ -191,7 +192,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void aStoreThatIsRightIsAcquitted() {
+    void correctHistoriesAreAccepted() {
         for (long seed = 0; seed < HISTORIES; seed++) {
             List<Call> history = new Store(seed, null).run();
             assertEquals(List.of(), Linearizability.violations(history), "seed " + seed);
@@ -200,7 +201,7 @@ class LinearizabilityTest {
 
     @ParameterizedTest
     @EnumSource
-    void eachBugIsConvicted(Bug bug) {
+    void everyBugIsDetected(Bug bug) {
         int convicted = 0;
         for (long seed = 0; seed < HISTORIES; seed++) {
             convicted += Linearizability.violations(new Store(seed, bug).run()).isEmpty() ? 0 : 1;

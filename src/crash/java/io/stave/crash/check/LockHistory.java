@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Who has had a lock that expires, and for how long he could be sure of that: from the answer on, by a clock of his
- * own, until the time to live is over or he begins to release it. No two may be sure at a time.
+ * Checks mutual exclusion for a lock with a TTL. A client may assume that it holds the lock from the response until, by
+ * its own clock, the TTL ends or it starts to release it. These intervals must not overlap.
  */
 public final class LockHistory {
 

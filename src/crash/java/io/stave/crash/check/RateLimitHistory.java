@@ -4,8 +4,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * What clients were granted of a limited number of turns, as a rate limiter grants them. Each turn goes to one of them,
- * in order, and no request takes two.
+ * Checks the permits granted by a rate limiter. Each permit must go to one client, in order, and no request may consume
+ * two.
  */
 public final class RateLimitHistory {
 

@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The versions of keys in one slot, as clients are told them: they grow from write to write, and each stands for one
- * value of a key.
+ * Checks the versions that clients see for the keys of one slot. They must increase with each write, and each must
+ * identify one value of a key.
  */
 public final class SlotVersions {
 

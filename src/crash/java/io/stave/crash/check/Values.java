@@ -6,19 +6,19 @@ import java.util.Arrays;
 import java.util.zip.CRC32;
 
 /**
- * Keys, and values that describe themselves, so that a mixed-up, torn or foreign value is recognised without knowing
+ * Generates keys and self-describing values, so that a misplaced, torn or foreign value can be detected without knowing
  * what was written.
  *
  * <pre>
  *   value = key number u32 | count u64 | length u32 | CRC-32 of all other bytes u32 | noise
  * </pre>
  *
- * An empty value describes nothing; it is known by its version.
+ * <p>An empty value has no header and is identified by its version.
  */
 public final class Values {
 
     /** The keys of writer <i>n</i> start at <i>n</i> times this number. */
-    public static final int KEYS_APART = 1_000_000;
+    public static final int KEY_STRIDE = 1_000_000;
 
     /** Length of the part that describes; a value is empty or at least this long. */
     public static final int HEADER_LENGTH = 4 + 8 + 4 + 4;

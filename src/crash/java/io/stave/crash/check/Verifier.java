@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * Reopens a store after a crash and compares it with its history: at once, after a merge, and after another reopen,
- * which reads hints.
+ * Reopens a store after a crash and checks it against its history: immediately, after a merge, and after a second
+ * reopen that uses hint files.
  */
 public final class Verifier {
 

@@ -9,7 +9,7 @@ import io.stave.Durability;
 import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Scratch;
 import io.stave.server.Main;
-import io.stave.server.backup.Restoration;
+import io.stave.server.backup.BackupRestorer;
 import io.stave.server.backup.S3Server;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
@@ -27,7 +27,9 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** {@code stave backup} is killed while it stores and while it restores: in between there is nothing half. */
+/**
+ * Kills {@code stave backup} during a backup and during a restore, and checks that no partial result is ever usable.
+ */
 class BackupCrashIT {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -78,7 +80,7 @@ class BackupCrashIT {
 
     @Test
     @Tag("long")
-    void killedBackupDoesNotExistAndKilledRestoreOpensNowhere() throws Exception {
+    void killedBackupIsAbsentAndKilledRestoreCannotBeOpened() throws Exception {
         Scratch scratch = Scratch.create("backup");
         byte[] value = new byte[3 << 20];
         new Random(1).nextBytes(value);
@@ -101,7 +103,7 @@ class BackupCrashIT {
             }
             run("verify", target.address());
             kill(target, "GET prefix/files/", "restore", target.address(), "--data", restored);
-            assertTrue(Restoration.isIncomplete(restored));
+            assertTrue(BackupRestorer.isIncomplete(restored));
             run("restore", target.address(), "--data", restored);
         }
         assertFalse(Files.exists(restored.resolve("restoring")));

@@ -13,8 +13,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Puts and deletes keys of its own in one slot, and follows their changes at whichever node its client speaks to. None
- * may be missed, and none of a key may come before an earlier one.
+ * A workload that puts and deletes its own keys in one slot and follows their changes through whichever node its client
+ * uses. No change may be missed, and the changes of each key must arrive in order.
  */
 final class ChangesWorkload implements ClientWorkload {
 

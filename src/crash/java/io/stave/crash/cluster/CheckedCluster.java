@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
 
-/** A cluster in a {@link Namespace#MACHINE} and its clients, whose answers are judged again and again. */
+/** A cluster in a {@link Namespace#MACHINE}, with clients whose responses are checked periodically. */
 final class CheckedCluster implements AutoCloseable {
 
     final TestCluster cluster;
@@ -45,7 +45,7 @@ final class CheckedCluster implements AutoCloseable {
     }
 
     /** Something that is done to a cluster. */
-    interface Trial {
+    interface Scenario {
         void run() throws Exception;
     }
 
@@ -54,7 +54,7 @@ final class CheckedCluster implements AutoCloseable {
      *
      * @return whether nothing was wrong
      */
-    boolean survives(Trial trial) throws Exception {
+    boolean survives(Scenario trial) throws Exception {
         try {
             cluster.awaitWrite();
             cluster.probes.putWitness();

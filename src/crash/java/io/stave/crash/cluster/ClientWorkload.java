@@ -4,7 +4,7 @@ import io.stave.crash.support.ServerConnection;
 import java.io.IOException;
 import java.util.SplittableRandom;
 
-/** What a client does now and then beside its other reads and writes, and judges itself. */
+/** A self-checking workload that a client runs occasionally between its other reads and writes. */
 interface ClientWorkload {
 
     /** A client's connections to the node that it speaks to. */

@@ -7,7 +7,7 @@ import io.stave.StaveException;
 import io.stave.crash.check.KeyHistory;
 import io.stave.crash.check.KeyHistory.Kind;
 import io.stave.crash.check.KeyHistory.Operation;
-import io.stave.crash.cluster.TestCluster.Deed;
+import io.stave.crash.cluster.TestCluster.NodeEvent;
 import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Scratch;
 import io.stave.server.Main;
@@ -15,8 +15,8 @@ import io.stave.server.backup.BackupException;
 import io.stave.server.backup.Repository;
 import io.stave.server.replica.Replica;
 import io.stave.server.run.CheckpointSocket;
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -37,13 +37,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges a backup that was taken while clients wrote: each key has what it had at some time meanwhile, and transactions
- * are whole. Shards are copied at different moments, so keys that are not written together are not compared.
+ * Checks a backup taken under write load: each key must have a value that it held during the backup, and transactions
+ * must be atomic. Shards are copied at different times, so keys that are not written together are not compared.
  */
 final class ClusterBackup {
 
     /** Nobody is promised that a backup is made or restored in time, so one that takes longer is left unjudged. */
-    private static final int PATIENCE_SECONDS = 20;
+    private static final int TIMEOUT_SECONDS = 20;
 
     private static final Pattern DIRECTORY = Pattern.compile("\"directory\":\"([^\"]*)\"");
 
@@ -73,14 +73,14 @@ final class ClusterBackup {
                 try {
                     var unused = Stave.restore(Path.of(directory.group(1)), copy);
                     read(copy, start, end);
-                    cluster.did(Deed.BACKUP);
+                    cluster.did(NodeEvent.BACKUP);
                 } catch (StaveException e) {
                     if (which != cluster.spoilt()) { // else the checkpoint may have gone with the disk
                         throw e;
                     }
                 }
             }
-        } else if (cluster.deeds().containsKey(Deed.DIVIDE)) { // Several shards have no checkpoint.
+        } else if (cluster.deeds().containsKey(NodeEvent.DIVIDE)) { // Several shards have no checkpoint.
             ofShards(node);
         }
     }
@@ -96,7 +96,7 @@ final class ClusterBackup {
         Path data = place.resolve("restored");
         List<String> arguments = List.of("backup", "restore", target.toString(), "--data", data.toString());
         try (Jvm restore = Jvm.start(Main.class, List.of(), arguments)) {
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
             while (restore.isAlive()) {
                 if (System.nanoTime() > deadline) {
                     return;
@@ -105,7 +105,7 @@ final class ClusterBackup {
             }
             if (restore.join() == 0) {
                 read(data.resolve("store"), start, end);
-                cluster.did(Deed.BACKUP_OF_SHARDS);
+                cluster.did(NodeEvent.BACKUP_OF_SHARDS);
             } else if (!mayBeDamaged()) {
                 throw new AssertionError("the backup in " + target + " cannot be restored:\n" + restore.output());
             }
@@ -119,17 +119,17 @@ final class ClusterBackup {
 
     private boolean mayBeDamaged() {
         int spoilt = cluster.spoilt();
-        return spoilt != TestCluster.NOBODY && cluster.node(spoilt).hadBadDisk;
+        return spoilt != TestCluster.NO_NODE && cluster.node(spoilt).hadBadDisk;
     }
 
     /** Asks as {@code stave backup create} does, but never reads the node's disk, whose power may be cut meanwhile. */
     private static boolean isMade(TestNode node, Path target) throws InterruptedException {
         FutureTask<Boolean> backup = new FutureTask<>(() -> {
             try (Repository repository = Repository.open(target.toString(), true)) {
-                if (!CheckpointSocket.isSpread(node.data())) {
+                if (!CheckpointSocket.isSharded(node.data())) {
                     return false;
                 }
-                var unused = CheckpointSocket.back(node.data(), repository, Duration.ZERO, (done, total) -> {});
+                var unused = CheckpointSocket.createBackup(node.data(), repository, Duration.ZERO, (done, total) -> {});
                 return true;
             } catch (BackupException e) {
                 return false; // Any fault may prevent it.
@@ -137,7 +137,7 @@ final class ClusterBackup {
         });
         new Thread(backup, "backup").start();
         try {
-            return backup.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            return backup.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             backup.cancel(true);
             return false;
@@ -149,7 +149,8 @@ final class ClusterBackup {
     /** Adds what a restored store has to the histories, and deletes the store. */
     private void read(Path store, long start, long end) throws IOException {
         try (Replica data = new Replica(store, transaction -> new CompletableFuture<>(), Runnable::run)) {
-            Function<String, @Nullable Value> backup = key -> data.get(Key.of(Namespace.DEFAULT, key.getBytes(UTF_8)));
+            Function<String, @Nullable Value> backup =
+                    key -> data.get(NamespacedKey.of(Namespace.DEFAULT, key.getBytes(UTF_8)));
             addTo(histories, backup, start, end);
             if (!mayBeDamaged()) {
                 requireAll(older, backup);
@@ -193,7 +194,7 @@ final class ClusterBackup {
         if (value == null) {
             return KeyHistory.ABSENT;
         }
-        return value.isLong()
+        return value.isChunked()
                 ? null
                 : counts
                         ? (Long) Long.parseLong(new String(value.bytes(), UTF_8))

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/** Reads what clients have written, at each node, and collects what contradicts what they were answered. */
+/** Reads the clients' keys from each node and collects contradictions with the responses that they received. */
 final class ClusterChecker {
 
-    private static final int SHOWN = 20;
+    private static final int MAX_SHOWN = 20;
 
     private final ClusterClients clients;
     private final List<String> violations = new ArrayList<>();
@@ -39,7 +39,7 @@ final class ClusterChecker {
     String report() {
         clients.complaints().forEach((what, times) -> violations.add(what + ", " + times + " times"));
         StringBuilder text = new StringBuilder();
-        violations.stream().limit(SHOWN).forEach(one -> text.append(one).append('\n'));
+        violations.stream().limit(MAX_SHOWN).forEach(one -> text.append(one).append('\n'));
         long lost = count(KeyHistory.LOST);
         long stale = count(KeyHistory.STALE);
         return text.append(clients.writes)

@@ -9,11 +9,11 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** One client of a cluster: it speaks to one node until that disappoints it, and then to another. */
+/** A cluster client that uses one node until a request fails, then switches to another. */
 final class ClusterClient {
 
     /** One call in so many waits for all nodes, but only of one client at a time. */
-    private static final int AT_ALL = 200;
+    private static final int CONSISTENCY_ALL_ONE_IN = 200;
 
     /** One call in so many writes at {@code one}. */
     private static final int PLAIN = 40;
@@ -109,8 +109,8 @@ final class ClusterClient {
         } else if (random.nextInt(clients.losesAnswers() ? 1 : LOST_ANSWER) == 0) {
             return writer.putOnce(history, node, repeated);
         }
-        boolean atAll =
-                random.nextInt(AT_ALL / 10) == 0 && clients.waitsForAll().tryAcquire();
+        boolean atAll = random.nextInt(CONSISTENCY_ALL_ONE_IN / 10) == 0
+                && clients.waitsForAll().tryAcquire();
         try {
             return writer.put(history, at, atAll);
         } finally {

@@ -29,9 +29,8 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * Clients of a cluster, over HTTP and the Redis protocol. They share a few keys, whose histories are kept. From time to
- * time they turn to new keys, so that no history gets long. What they judge themselves is among the
- * {@link #complaints}.
+ * A set of HTTP and Redis clients that share a few keys and record their histories. They periodically move to new keys
+ * to keep histories short. Violations that they detect themselves are in {@link #complaints}.
  */
 final class ClusterClients implements AutoCloseable {
 
@@ -45,7 +44,7 @@ final class ClusterClients implements AutoCloseable {
             List.of("value-1", "value-2", "{twins}1", "{twins}2", "pair-1", "span-1", "count-1", "count-2");
 
     /** Longer than a server takes for any answer, but that to a write for all nodes. */
-    private static final int PATIENCE_MILLIS = 25_000;
+    private static final int TIMEOUT_MILLIS = 25_000;
 
     /** So long after a node has refused to use two slots together, all do. */
     private static final long SPREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -212,7 +211,7 @@ final class ClusterClients implements AutoCloseable {
 
     private ServerConnection connect(int node, boolean overHttp) throws IOException {
         ServerConnection connection =
-                new ServerConnection((overHttp ? http : redis).get(node), overHttp, PATIENCE_MILLIS);
+                new ServerConnection((overHttp ? http : redis).get(node), overHttp, TIMEOUT_MILLIS);
         connection.listener(watches.get(node)::judge);
         return connection.logIn(cluster.token());
     }
@@ -292,7 +291,7 @@ final class ClusterClients implements AutoCloseable {
                             new Operation(Kind.WRITE, 0, value, start, KeyHistory.NEVER, "uploader at " + node, false);
                     history.add(begun);
                     try (ServerConnection server =
-                            new ServerConnection(http.get(node), true, PATIENCE_MILLIS).logIn(cluster.token())) {
+                            new ServerConnection(http.get(node), true, TIMEOUT_MILLIS).logIn(cluster.token())) {
                         Answer answer =
                                 server.call(server.put(history.key(), bytes, Long.MAX_VALUE, random.nextBoolean()));
                         history.end(begun, KeyWriter.ended(begun, answer, System.nanoTime()));
@@ -377,7 +376,7 @@ final class ClusterClients implements AutoCloseable {
         KeyReader reader = new KeyReader(this, "after all, node " + node, true);
         int found = 0;
         boolean plainToo = false;
-        long deadline = System.nanoTime() + TestCluster.PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TestCluster.TIMEOUT.toNanos();
         String why = "";
         while (found < keys.size() || !plainToo) {
             try (Connections at = connect(node)) {

@@ -3,7 +3,7 @@ package io.stave.crash.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -14,11 +14,13 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Three servers as a cluster, while one thing after another goes wrong: each acknowledged write is there in the end, on
- * every node, and no answer contradicts another. {@code -Dstave.crash.minutes=60} makes it a campaign,
- * {@code -Dstave.crash.seed=} repeats one, {@code -Dstave.crash.faults=} names some of {@link ClusterFault}, and
- * {@code -Dstave.crash.release=} the jar of a server that the nodes begin with. With {@code -Dstave.crash.steady=0.6}
- * more clients use the cluster at 60 % of its speed, and are counted.
+ * Injects one fault after another into a three-node cluster, and checks that every acknowledged write ends up on every
+ * node and that no responses contradict each other.
+ *
+ * <p>{@code -Dstave.crash.minutes=60} runs a campaign, {@code -Dstave.crash.seed=} repeats one,
+ * {@code -Dstave.crash.faults=} selects from {@link ClusterFault}, and {@code -Dstave.crash.release=} names the server
+ * jar that the nodes start with. {@code -Dstave.crash.steady=0.6} adds measured clients that load the cluster to 60% of
+ * its throughput.
  */
 @Tag("proof")
 class ClusterCrashIT {
@@ -45,11 +47,11 @@ class ClusterCrashIT {
             ClusterFault.GROW_AND_SHRINK);
 
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
-    private final int minutes = Integer.getInteger("stave.crash.minutes", Proof.of(0, 0, 60));
+    private final int minutes = Integer.getInteger("stave.crash.minutes", TestDepth.of(0, 0, 60));
 
     @Test
     @Tag("long")
-    void nothingIsLostWhateverGoesWrong() throws Exception {
+    void nothingIsLostUnderSequentialFaults() throws Exception {
         String release = System.getProperty("stave.crash.release", System.getProperty("java.class.path"));
         String steady = System.getProperty("stave.crash.steady", "0");
         List<ClusterFault> usual = steady.equals("0") ? SAMPLE : SURVIVED;
@@ -68,13 +70,13 @@ class ClusterCrashIT {
                         Arguments.of("bug: reads skip the leader check", "KILL_FOLLOWER"),
                         Arguments.of("bug: the Raft log is not synced", "POWER_CUT_OF_ALL"),
                         Arguments.of("bug: votes are not persisted", "PAUSE_LEADER,PAUSE_LEADER,START_IN_ANY_ORDER"))
-                .subList(0, Proof.of(1, 1, 3));
+                .subList(0, TestDepth.of(1, 1, 3));
     }
 
     @Tag("long")
     @ParameterizedTest
     @MethodSource("bugs")
-    void aBugIsNoticed(String bug, String faults) throws Exception {
+    void injectedBugIsDetected(String bug, String faults) throws Exception {
         assertNotEquals("", run(true, "faults=" + faults, "rules=" + bug));
     }
 

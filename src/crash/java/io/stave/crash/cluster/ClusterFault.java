@@ -6,8 +6,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What may go wrong in a cluster of three, while clients read and write. {@link TestCluster#heal} ends each, as whoever
- * runs the cluster would: by starting what does not run.
+ * The faults injected into a three-node cluster under client load. {@link TestCluster#heal} ends each one as an
+ * operator would, by restarting whatever is down.
  */
 enum ClusterFault {
     KILL_LEADER(true, false) {

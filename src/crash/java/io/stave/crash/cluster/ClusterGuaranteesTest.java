@@ -33,9 +33,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
-/**
- * What clients of a cluster judge beside the histories of keys: answers that keep the promises, and that break them.
- */
+/** Tests the client-side checkers other than key histories, with both valid and violating responses. */
 class ClusterGuaranteesTest {
 
     private static final Answer OK = new Answer(200, null);
@@ -61,7 +59,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void versionsGrowWithinASlotAndStandForOneValue() {
+    void versionsIncreaseWithinASlotAndIdentifyOneValue() {
         SlotVersions versions = new SlotVersions();
         versions.wrote("a", 1, 10, 0);
         versions.wrote("b", 2, 11, versions.highest());
@@ -75,7 +73,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void eachTurnOfALimitIsGrantedOnce() {
+    void eachRateLimitPermitIsGrantedOnce() {
         RateLimitHistory allowance = new RateLimitHistory();
         long first = allowance.ask();
         allowance.answered(2, allowance.ask()); // both were under way
@@ -89,7 +87,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void aLockHasOneHolderAtATime() {
+    void lockHasOneHolderAtATime() {
         LockHistory lock = new LockHistory();
         lock.taken("first", 0, seconds(1), seconds(3), 10);
         breaks(() -> lock.taken("second", seconds(2), seconds(2.5), seconds(4.5), 11));
@@ -103,7 +101,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void keysLiveAsLongAsTheyShould() {
+    void keysExpireOnTime() {
         ExpiringKey key = new ExpiringKey("key", 0, seconds(1));
         breaks(() -> new ExpiringKey("early", 0, seconds(1)).seen(false, seconds(0.4), seconds(0.45)));
         for (int millis = 40; millis <= 1_240; millis += 50) {
@@ -118,7 +116,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void plainWritesAreThereOrWait() {
+    void plainWritesAreAppliedOrHandedOff() {
         assertEquals(Fate.THERE, PlainWrites.fate(OK, false));
         assertEquals(Fate.ABSENT, PlainWrites.fate(OK, true));
         assertEquals(Fate.ABSENT, PlainWrites.fate(error("UNAVAILABLE"), false));
@@ -131,7 +129,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void onlyItsOwnRefusalExcusesAHandOff() {
+    void missingHandOffIsExcusedOnlyByItsOwnRejection() {
         Map<String, Fate> told = Map.of("put", Fate.SOON_THERE, "delete", Fate.SOON_ABSENT);
         Set<String> unchanged = Set.of("delete");
         assertEquals(Map.of(), PlainWrites.wrong(told, Set.of("put"), refused()));
@@ -149,7 +147,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void pagesOfAListHaveEachKeyOnceAndInOrder() {
+    void listPagesHaveEachKeyOnceAndInOrder() {
         NavigableSet<String> found = new TreeSet<>();
         PlainWrites.addPage(text("[{\"key\":\"a\"},{\"key\":\"c\"}]"), found);
         PlainWrites.addPage(text("[{\"key\":\"d\"}]"), found);
@@ -159,7 +157,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void aReplicaIsComparedOnlyWhereAnotherHasTheSameData() {
+    void replicaIsVerifiedOnlyIfAnotherHasTheSameData() {
         assertEquals(Set.of(0, 1, 2), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "8 aa")));
         assertEquals(Set.of(0, 1), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "6 bb")));
         assertEquals(Set.of(), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "8 bb", 2, "9 cc")));
@@ -167,7 +165,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void aBackupHasWhatWasAcknowledgedAndWholeTransactions() {
+    void backupHasAcknowledgedWritesAndWholeTransactions() {
         assertEquals(List.of(), violationsOfBackup("1", "1"));
         assertEquals(List.of(), violationsOfBackup("2", "2"));
         assertFalse(violationsOfBackup("0", "0").isEmpty());
@@ -179,7 +177,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void keysThatHaveExpiredAreInNoLaterList() {
+    void expiredKeysAreAbsentFromLaterListings() {
         ExpiringKey.requireGone(Set.of("gone"), Set.of("alive"));
         breaks(() -> ExpiringKey.requireGone(Set.of("gone"), Set.of("alive", "gone")));
     }
@@ -200,7 +198,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void repeatedRequestsAreAnsweredAlike() {
+    void retriedRequestsGetTheSameResponse() {
         Request request = Request.http("PUT", "key", "value", "Idempotency-Key: 1");
         RepeatedRequests.judge(request, version(5), version(5), false);
         RepeatedRequests.judge(request, version(5), error("IDEMPOTENCY_KEY_REUSED"), true);
@@ -210,7 +208,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void aPipelineIsReadInItsOrder() {
+    void pipelineExecutesInOrder() {
         Answer nothing = new Answer(404, null);
         Pipeline.judge(List.of(OK, text("1"), OK, text("2"), OK, nothing), "1", "2");
         Pipeline.judge(List.of(OK, text("1"), error("UNAVAILABLE"), text("1"), OK, nothing), "1", "2");
@@ -220,7 +218,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void answersComeInTime() {
+    void responsesArriveInTime() {
         ResponseTimeMonitor watch = new ResponseTimeMonitor(0, new InetSocketAddress(0));
         Request request = Request.http("GET", "key", "");
         Request atAll = Request.http("PUT", "key", "", "X-Consistency-Level: all");
@@ -241,7 +239,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void answersToWritesAreTakenAtTheirWord() {
+    void writeResponsesAreInterpretedStrictly() {
         Operation replace = new Operation(Kind.REPLACE, 1, 2, 10, KeyHistory.NEVER, "client", false);
         Operation change = new Operation(Kind.CHANGE, 0, 2, 10, KeyHistory.NEVER, "client", false);
         Operation write = new Operation(Kind.WRITE, 0, 2, 10, KeyHistory.NEVER, "client", false);
@@ -259,7 +257,7 @@ class ClusterGuaranteesTest {
 
     /** Each error that clients take is in the tables of the pages, and no other is taken. */
     @Test
-    void errorsAreThoseOfThePages() throws IOException {
+    void knownErrorsMatchTheDocumentation() throws IOException {
         String http = Files.readString(Path.of("docs/SERVER.md"));
         KnownErrors.HTTP.forEach((status, codes) -> codes.forEach(code -> assertTrue(
                 http.lines().anyMatch(line -> line.startsWith("| " + status + " |") && line.contains("`" + code + "`")),

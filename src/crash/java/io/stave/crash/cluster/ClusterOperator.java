@@ -1,6 +1,6 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.cluster.TestCluster.Deed;
+import io.stave.crash.cluster.TestCluster.NodeEvent;
 import io.stave.crash.support.Jvm;
 import io.stave.server.cluster.ClusterClient;
 import io.stave.server.cluster.node.NodeDirectory;
@@ -17,14 +17,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Does to a {@link TestCluster} what whoever runs a cluster does with {@code stave cluster}. */
+/** Runs {@code stave cluster} commands against a {@link TestCluster}, as an operator would. */
 final class ClusterOperator {
 
-    private static final int MOST_SHARDS = 5;
+    private static final int MAX_SHARDS = 5;
 
     /** Those that come and go. */
     private static final List<Integer> MORE =
-            IntStream.range(TestCluster.NODES, TestCluster.MOST_NODES).boxed().toList();
+            IntStream.range(TestCluster.NODES, TestCluster.MAX_NODES).boxed().toList();
 
     private final TestCluster cluster;
     private volatile CompletableFuture<?> begun = CompletableFuture.completedFuture(null);
@@ -42,7 +42,7 @@ final class ClusterOperator {
             Thread thread = new Thread(
                     () -> {
                         try {
-                            new Procedure.Run(TestCluster.NOBODY, TestCluster.NOBODY, action).finish(cluster);
+                            new Procedure.Run(TestCluster.NO_NODE, TestCluster.NO_NODE, action).finish(cluster);
                             done.complete(null);
                         } catch (Throwable e) {
                             done.completeExceptionally(e);
@@ -75,7 +75,7 @@ final class ClusterOperator {
         List<String> lines = new ArrayList<>();
         lines.add(begun.isDone() ? "the operator is idle" : "the operator waits for " + awaited);
         cluster.members().forEach(node -> lines.add("node " + node + (cluster.isReady(node) ? "" : " not") + " ready"));
-        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+        try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
             client.members().forEach(member -> lines.add(member.toString()));
             client.shards().forEach(shard -> lines.add(shard.toString()));
         } catch (IOException | ServiceException e) {
@@ -84,12 +84,12 @@ final class ClusterOperator {
         return String.join("\n", lines) + "\n";
     }
 
-    /** The first node that is no member, or {@link TestCluster#NOBODY}. */
+    /** The first node that is no member, or {@link TestCluster#NO_NODE}. */
     int spare() {
-        return IntStream.range(0, TestCluster.MOST_NODES)
+        return IntStream.range(0, TestCluster.MAX_NODES)
                 .filter(node -> !cluster.members().contains(node))
                 .findFirst()
-                .orElse(TestCluster.NOBODY);
+                .orElse(TestCluster.NO_NODE);
     }
 
     int anyMember(SplittableRandom random) {
@@ -111,14 +111,14 @@ final class ClusterOperator {
 
     /** In how many shards the data lies. */
     int shards() throws IOException {
-        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+        try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
             return client.shards().size();
         }
     }
 
     /** Has the data spread over some shards more, unless there are many; does not wait for that. */
     void divideFurther(int more) throws IOException {
-        ask(Math.min(MOST_SHARDS, Math.max(1, shards()) + more));
+        ask(Math.min(MAX_SHARDS, Math.max(1, shards()) + more));
     }
 
     /** Likewise over so many, and waits until they have it. */
@@ -128,9 +128,9 @@ final class ClusterOperator {
     }
 
     private void ask(int count) throws IOException {
-        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
-            cluster.did(Deed.DIVIDE);
-            client.divide(count);
+        try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
+            cluster.did(NodeEvent.DIVIDE);
+            client.split(count);
         }
     }
 
@@ -160,7 +160,7 @@ final class ClusterOperator {
 
     /** Has those leave again; does not wait for that, for they first give their shards to others. */
     void shrink() throws IOException {
-        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+        try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
             for (int node : MORE) {
                 boolean unused = client.remove(cluster.name(node));
             }
@@ -180,7 +180,7 @@ final class ClusterOperator {
     /** Removes a node from the cluster; waits until that is done. */
     void remove(int which) throws InterruptedException {
         String name = cluster.name(which);
-        cluster.did(Deed.REMOVE);
+        cluster.did(NodeEvent.REMOVE);
         await("that node " + which + " is removed", () -> {
             try (ClusterClient client = cluster.client(which)) {
                 return client.hasLeft(name) || client.remove(name);

@@ -15,17 +15,17 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Has clients read and write in a cluster, lets one thing after another go wrong, and judges what they were answered.
- * Runs in a {@link Namespace#MACHINE}, or without one and then with fewer faults.
+ * Runs clients against a cluster, injects one fault after another, and checks the responses. Runs in a
+ * {@link Namespace#MACHINE}, or outside one with fewer kinds of fault.
  */
 public final class ClusterScenario {
 
     /** Exit code if a write was lost, or an answer was wrong. */
-    static final int CONVICTED = 3;
+    static final int VIOLATION_EXIT_CODE = 3;
 
     private static final String ANY = "any";
-    private static final int MOST_WRITES = 300;
-    private static final int LONGEST_MILLIS = 1_500;
+    private static final int MAX_WRITES = 300;
+    private static final int MAX_MILLIS = 1_500;
     private static final int WARM_UP_SECONDS = 30;
     private static final int FAULTS_BETWEEN_REPORTS = 5;
 
@@ -34,7 +34,7 @@ public final class ClusterScenario {
             EnumSet.of(ClusterFault.KILL_LEADER, ClusterFault.PAUSE_LEADER, ClusterFault.CUT_OFF_LEADER);
 
     /** Users are promised five seconds, but all nodes and clients share this machine. */
-    private static final long LONGEST_FAILOVER_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long MAX_FAILOVER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Map<String, String> settings;
     private final long seed;
@@ -111,7 +111,7 @@ public final class ClusterScenario {
             if (rules.startsWith("bug") && !cluster.fired(rules)) {
                 throw new AssertionError("the rule has not struck: " + rules);
             }
-            return judge.isContent() ? 0 : CONVICTED;
+            return judge.isContent() ? 0 : VIOLATION_EXIT_CODE;
         }
     }
 
@@ -149,7 +149,7 @@ public final class ClusterScenario {
                 break;
             }
             ClusterFault fault = left.remove(minutes == 0 ? 0 : random.nextInt(left.size()));
-            cluster.awaitWrites(random.nextInt(MOST_WRITES)); // that there is something to lose
+            cluster.awaitWrites(random.nextInt(MAX_WRITES)); // that there is something to lose
             load.trouble();
             long start = System.nanoTime();
             faults.merge(fault, 1, Integer::sum);
@@ -162,12 +162,12 @@ public final class ClusterScenario {
                 cluster.awaitWrite();
                 gap = System.nanoTime() - struck;
                 longestGap = fault == ClusterFault.KILL_LEADER ? Math.max(longestGap, gap) : longestGap;
-                if (FAILOVERS.contains(fault) && gap > LONGEST_FAILOVER_NANOS) {
+                if (FAILOVERS.contains(fault) && gap > MAX_FAILOVER_NANOS) {
                     throw new AssertionError("no write was acknowledged for " + gap / 1_000_000 + " ms");
                 }
-                cluster.awaitWrites(random.nextInt(MOST_WRITES));
+                cluster.awaitWrites(random.nextInt(MAX_WRITES));
             } else {
-                TimeUnit.MILLISECONDS.sleep(random.nextInt(LONGEST_MILLIS)); // for clients to run into it
+                TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_MILLIS)); // for clients to run into it
             }
             cluster.heal();
             cluster.awaitMembers();

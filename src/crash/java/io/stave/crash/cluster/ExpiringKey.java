@@ -14,9 +14,9 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key that one client has written with an expiry: it has to be there until then, not much longer, and never again.
- * Time in which no node leads the key's shard, or writes are held up, may come on top, and lies between two answers
- * about the key.
+ * Checks a key that one client wrote with a TTL: it must exist until it expires, disappear soon after, and never
+ * reappear. Its life may be extended by time in which its shard has no leader or writes are stalled, which shows as a
+ * gap between two responses for the key.
  */
 final class ExpiringKey {
 
@@ -27,7 +27,7 @@ final class ExpiringKey {
     private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(90);
 
     /** So often it is looked for when it has gone. */
-    private static final int LOOKS_AFTER = 5;
+    private static final int READS_AFTER_EXPIRY = 5;
 
     private final String key;
     private final long earliest;
@@ -68,7 +68,7 @@ final class ExpiringKey {
             throw new AssertionError(key + " is there " + (start - latest) / 1_000_000 + " ms after its end, or more");
         }
         gone += isThere ? 0 : 1;
-        return gone < LOOKS_AFTER;
+        return gone < READS_AFTER_EXPIRY;
     }
 
     /** Judges a list that was made after some keys were found gone. */

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * How a test tells the rules of {@code cluster.btm} in a running node when to strike, and how hard: by files with a
- * number. Public, for Byteman calls it.
+ * Controls when and how strongly the rules of {@code cluster.btm} fire in a running node, through files that each hold
+ * a number. Public because Byteman calls it.
  */
 public final class FaultSwitches {
 

@@ -3,14 +3,14 @@ package io.stave.crash.cluster;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.stave.crash.support.Volume;
-import io.stave.server.cluster.Founding;
-import io.stave.server.cluster.ReplicatedStore;
+import io.stave.server.cluster.ClusterBootstrap;
+import io.stave.server.cluster.ClusterService;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
@@ -26,8 +26,8 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 
 /**
- * Fills the disk of a cluster until it refuses puts, deletes all keys, and puts again. Three nodes share a volume, so
- * that all run short at the same time. Runs in a {@link io.stave.crash.support.Namespace}.
+ * Fills a cluster's disk until puts are rejected, deletes all keys, and writes again. The three nodes share a volume so
+ * that they run out of space together. Runs in a {@link io.stave.crash.support.Namespace}.
  */
 public final class FullCluster {
 
@@ -36,7 +36,7 @@ public final class FullCluster {
     private static final int VALUE_BYTES = 100_000;
     private static final int FIRST_PORT = 15_000;
 
-    private final List<ReplicatedStore> nodes = new ArrayList<>();
+    private final List<ClusterService> nodes = new ArrayList<>();
 
     private FullCluster() {}
 
@@ -55,7 +55,7 @@ public final class FullCluster {
             try {
                 cluster.run(volume.path());
             } finally {
-                cluster.nodes.forEach(ReplicatedStore::close); // or the volume stays mounted
+                cluster.nodes.forEach(ClusterService::close); // or the volume stays mounted
             }
         } catch (Throwable e) {
             e.printStackTrace(System.out);
@@ -64,12 +64,12 @@ public final class FullCluster {
     }
 
     private void run(Path volume) throws Exception {
-        String invitation = Founding.found(volume.resolve("node0"), "127.0.0.1:" + freePort());
-        nodes.add(ReplicatedStore.open(volume.resolve("node0"), Map.of()));
+        String invitation = ClusterBootstrap.create(volume.resolve("node0"), "127.0.0.1:" + freePort());
+        nodes.add(ClusterService.open(volume.resolve("node0"), Map.of()));
         while (nodes.size() < NODES) {
             Path data = volume.resolve("node" + nodes.size());
-            Founding.join(data, invitation, "127.0.0.1:" + freePort());
-            ReplicatedStore node = ReplicatedStore.open(data, Map.of());
+            ClusterBootstrap.join(data, invitation, "127.0.0.1:" + freePort());
+            ClusterService node = ClusterService.open(data, Map.of());
             nodes.add(node);
             while (!node.health().ready()) {
                 Thread.onSpinWait();
@@ -99,8 +99,8 @@ public final class FullCluster {
         }
     }
 
-    private static Key key(int number) {
-        return Key.of(Namespace.DEFAULT, Integer.toString(number).getBytes(US_ASCII));
+    private static NamespacedKey key(int number) {
+        return NamespacedKey.of(Namespace.DEFAULT, Integer.toString(number).getBytes(US_ASCII));
     }
 
     private void run(int number, Command command) {

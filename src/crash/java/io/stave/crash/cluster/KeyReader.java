@@ -17,7 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads keys whose histories are kept, in all ways that there are, and notes what it was shown. */
+/** Reads tracked keys through every available operation and records the results in their histories. */
 final class KeyReader {
 
     /** What the header says of a lag is taken to be right to a quarter of a second. */

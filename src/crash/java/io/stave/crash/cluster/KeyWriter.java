@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Writes keys whose histories are kept, in all ways that there are, and notes what came of it. */
+/** Writes tracked keys through every available operation and records the outcomes in their histories. */
 final class KeyWriter {
 
     private static final String ANY = "If-Match: *";
@@ -167,7 +167,7 @@ final class KeyWriter {
     boolean putOnce(KeyHistory history, int node, RepeatedRequests repeated) throws IOException {
         long value = clients.nextValue();
         byte[] bytes = ScenarioValues.bytes(value);
-        if (bytes.length > ScenarioValues.LONGEST_IN_TRANSACTION) {
+        if (bytes.length > ScenarioValues.MAX_TRANSACTION_VALUE_LENGTH) {
             return true;
         }
         boolean deletes = random.nextInt(8) == 0;
@@ -188,7 +188,7 @@ final class KeyWriter {
         long value = clients.nextValue();
         byte[] bytes = ScenarioValues.bytes(value);
         int node = at.node();
-        return switch (bytes.length > ScenarioValues.LONGEST_IN_TRANSACTION ? 2 : random.nextInt(7)) {
+        return switch (bytes.length > ScenarioValues.MAX_TRANSACTION_VALUE_LENGTH ? 2 : random.nextInt(7)) {
             case 0 ->
                 write(Kind.REPLACE, history, KeyHistory.ABSENT, value, node, () -> at.redis()
                         .call(set(history.key(), bytes, "NX")));

@@ -10,7 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Takes a lock as the page about clusters shows it, works under it, extends and releases it, or lets it expire. */
+/**
+ * A workload that acquires a lock as the cluster documentation describes, works under it, and extends it, releases it
+ * or lets it expire.
+ */
 final class LockWorkload implements ClientWorkload {
 
     /** One call in so many tries to take the lock, and one in so many does something with it. */

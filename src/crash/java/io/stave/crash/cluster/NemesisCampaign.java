@@ -20,11 +20,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Commands, not a part of the build: {@code mvn verify -Dcampaign=NemesisCampaign#nothing*}. A cluster to which
- * everything happens at once, from a seed; and one that something happens to at each step of each procedure.
- * {@code -Dstave.crash.minutes=} says for how long, {@code -Dstave.crash.seed=} repeats one as far as threads allow,
- * {@code -Dstave.crash.schedule=} plays what an earlier run has printed, and {@code -Dstave.crash.release=} names the
- * jar of an earlier release that the nodes begin with.
+ * Fault injection campaigns, run on demand and not by the build: {@code mvn verify
+ * -Dcampaign=NemesisCampaign#nothing*}. One kind injects overlapping random faults from a seed. The other interrupts
+ * each step of each procedure.
+ *
+ * <p>{@code -Dstave.crash.minutes=} sets the duration, {@code -Dstave.crash.seed=} repeats a run as far as thread
+ * scheduling allows, {@code -Dstave.crash.schedule=} replays a schedule printed by an earlier run, and
+ * {@code -Dstave.crash.release=} names the jar of an earlier release that the nodes start with.
  */
 class NemesisCampaign {
 
@@ -44,7 +46,7 @@ class NemesisCampaign {
     }
 
     @Test
-    void nothingIsLostWhateverHappensAtOnce() throws Exception {
+    void nothingIsLostUnderConcurrentFaults() throws Exception {
         String given = System.getProperty("stave.crash.schedule");
         String found = given != null ? play(given) : run(NemesisScenario.class, false, minutes, firstRelease());
         if (!found.isEmpty()) {

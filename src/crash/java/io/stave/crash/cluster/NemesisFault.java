@@ -1,6 +1,6 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.cluster.TestCluster.Deed;
+import io.stave.crash.cluster.TestCluster.NodeEvent;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.List;
@@ -8,7 +8,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** What a {@link Schedule} does to a {@link TestCluster}. Each can be done at any time. */
+/**
+ * The faults and actions that a {@link Schedule} applies to a {@link TestCluster}. Each is valid in any cluster state.
+ */
 enum NemesisFault {
     KILL(6) {
         @Override
@@ -172,7 +174,7 @@ enum NemesisFault {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
             if (cluster.node(node).isMember() && cluster.spoil(node)) {
-                cluster.did(Deed.DAMAGE);
+                cluster.did(NodeEvent.DAMAGE);
                 cluster.node(node).rot(Probes.WITNESS_VALUE);
                 boolean unused = cluster.probes.showsWitness(node);
             }
@@ -289,7 +291,7 @@ enum NemesisFault {
     GO_ON_WITHOUT(0) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
-            int away = cluster.spoilt() == TestCluster.NOBODY ? node : cluster.spoilt();
+            int away = cluster.spoilt() == TestCluster.NO_NODE ? node : cluster.spoilt();
             cluster.healAllBut(away);
             cluster.node(away).isLost = true;
             List.of(KILL, PAUSE, ISOLATE).get(amount % 3).make(cluster, away, amount);
@@ -322,7 +324,7 @@ enum NemesisFault {
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
             heal(cluster, node, amount);
             // The node may have left by now. The fault, the first node and the second each take their own digits.
-            int first = cluster.operator.other(TestCluster.NOBODY, amount / 3);
+            int first = cluster.operator.other(TestCluster.NO_NODE, amount / 3);
             int size = cluster.members().size();
             if (size > TestCluster.NODES) {
                 SPLIT.make(cluster, first, amount / 3 / size);
@@ -347,7 +349,7 @@ enum NemesisFault {
     static final List<NemesisFault> ENDINGS = List.of(GO_ON_WITHOUT, GO_ON_WITHOUT, GO_AROUND, GO_ON_AFTER_TWO);
 
     /** Each round has these, so that something goes on. */
-    static final Set<NemesisFault> CURES = EnumSet.of(START, RESUME, HEAL_NETWORK, CLOCK_IS_RIGHT, DISK_IS_WELL);
+    static final Set<NemesisFault> REPAIRS = EnumSet.of(START, RESUME, HEAL_NETWORK, CLOCK_IS_RIGHT, DISK_IS_WELL);
 
     /**
      * What may happen during an upgrade. The first release does not survive wrong clocks, links that are cut one way,
@@ -384,7 +386,7 @@ enum NemesisFault {
     }
 
     private static void heal(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
-        if (cluster.spoilt() != TestCluster.NOBODY) {
+        if (cluster.spoilt() != TestCluster.NO_NODE) {
             GO_ON_WITHOUT.make(cluster, node, amount);
         }
         cluster.heal(cluster.probes::allShowWitness);

@@ -1,7 +1,7 @@
 package io.stave.crash.cluster;
 
 import io.stave.crash.byteman.Rules;
-import io.stave.crash.cluster.TestCluster.Deed;
+import io.stave.crash.cluster.TestCluster.NodeEvent;
 import io.stave.crash.support.Namespace;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,8 +12,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Has clients use a cluster while everything goes wrong at once, as random {@link Schedule}s have it. After each round
- * all is well again, and what the clients were answered is judged. Runs in a {@link Namespace#MACHINE}.
+ * Runs clients against a cluster while random {@link Schedule}s inject overlapping faults. After each round the cluster
+ * is healed and the responses are checked. Runs in a {@link Namespace#MACHINE}.
  */
 public final class NemesisScenario {
 
@@ -31,7 +31,7 @@ public final class NemesisScenario {
     private final Map<String, String> settings;
     private final String release;
     private final boolean upgrades;
-    private final Map<Deed, Integer> deeds = new EnumMap<>(Deed.class);
+    private final Map<NodeEvent, Integer> deeds = new EnumMap<>(NodeEvent.class);
     private final long end;
 
     /** What has happened to the present cluster. */
@@ -90,7 +90,7 @@ public final class NemesisScenario {
         if (!survived) {
             System.out.println(FOUND + schedule);
         }
-        return survived ? 0 : ClusterScenario.CONVICTED;
+        return survived ? 0 : ClusterScenario.VIOLATION_EXIT_CODE;
     }
 
     private boolean playGiven(CheckedCluster judged) throws IOException, InterruptedException {
@@ -137,6 +137,7 @@ public final class NemesisScenario {
     }
 
     private static int backups(TestCluster cluster) {
-        return cluster.deeds().getOrDefault(Deed.BACKUP, 0) + cluster.deeds().getOrDefault(Deed.BACKUP_OF_SHARDS, 0);
+        return cluster.deeds().getOrDefault(NodeEvent.BACKUP, 0)
+                + cluster.deeds().getOrDefault(NodeEvent.BACKUP_OF_SHARDS, 0);
     }
 }

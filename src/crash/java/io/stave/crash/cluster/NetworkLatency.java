@@ -5,7 +5,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Has the answers of a node come as over a long line, for {@code steps.btm}. Public, for Byteman calls it. */
+/**
+ * Delays a node's responses to simulate a high-latency link, for {@code steps.btm}. Public because Byteman calls it.
+ */
 public final class NetworkLatency {
 
     private static final String THREAD = "long-line";

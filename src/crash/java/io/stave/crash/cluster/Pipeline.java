@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Sends several commands at once: each read sees the writes before it, and none behind it. */
+/** A workload that pipelines several commands. Each read must see the writes before it and none after it. */
 final class Pipeline implements ClientWorkload {
 
     /** One call in so many sends them. */

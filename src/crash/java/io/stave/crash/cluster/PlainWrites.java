@@ -22,9 +22,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Writes at {@code one}, each of a key of its own: what was acknowledged or handed off has to be there in the end. To
- * some that were handed off the same client writes again at another node, at {@code quorum}: they have to give way, and
- * to be listed.
+ * A workload that writes distinct keys at consistency {@code one}. Every write that was acknowledged or handed off must
+ * eventually be present. The client overwrites some handed-off keys through another node at {@code quorum}; those
+ * hand-offs must lose, and must be listed.
  */
 final class PlainWrites {
 
@@ -49,7 +49,7 @@ final class PlainWrites {
     }
 
     /** Sends a request to other nodes until it is answered. */
-    interface Elsewhere {
+    interface OtherNodes {
         Answer insist(Request request) throws IOException;
     }
 
@@ -63,7 +63,7 @@ final class PlainWrites {
     /** Pages of a list begin short and double, so that cursors are used however few keys there are. */
     private static final int FIRST_PAGE = 8;
 
-    private static final int LONGEST_PAGE = 10_000;
+    private static final int MAX_PAGE_SIZE = 10_000;
     private static final int PAUSE_MILLIS = 250;
 
     private static final Pattern KEY = Pattern.compile("\"key\":\"([^\"]*)\"");
@@ -85,13 +85,13 @@ final class PlainWrites {
     private final Map<String, Integer> takers = new ConcurrentHashMap<>();
 
     /** How often each node has lost its disk. */
-    private final AtomicLongArray losses = new AtomicLongArray(TestCluster.MOST_NODES);
+    private final AtomicLongArray losses = new AtomicLongArray(TestCluster.MAX_NODES);
 
     /** The last key at the last {@link #turn}. */
     private String checked = "";
 
     /** Writes a key at a node, or deletes one; returns whether the node goes on taking requests. */
-    boolean write(ServerConnection web, int node, boolean deletes, Elsewhere elsewhere) throws IOException {
+    boolean write(ServerConnection web, int node, boolean deletes, OtherNodes elsewhere) throws IOException {
         String key = key(count.incrementAndGet());
         takers.put(key, node);
         fates.put(key, Fate.UNKNOWN);
@@ -120,7 +120,7 @@ final class PlainWrites {
         return !answer.isRefused();
     }
 
-    private void overtake(String key, int node, Elsewhere elsewhere, long lossesBefore) throws IOException {
+    private void overtake(String key, int node, OtherNodes elsewhere, long lossesBefore) throws IOException {
         LockSupport.parkNanos(LATER_NANOS);
         // Only a key that is still absent shows that the earlier write has not got through, by a copy of it perhaps.
         boolean isFirst = handedOff.get() % 4 == 0
@@ -246,7 +246,7 @@ final class PlainWrites {
     static Set<String> list(ServerConnection web, String prefix) throws IOException {
         NavigableSet<String> found = new TreeSet<>();
         String cursor = "";
-        for (int limit = FIRST_PAGE; ; limit = Math.min(2 * limit, LONGEST_PAGE)) {
+        for (int limit = FIRST_PAGE; ; limit = Math.min(2 * limit, MAX_PAGE_SIZE)) {
             String path = "/api/v1/keys?limit=" + limit + "&prefix=" + prefix + cursor;
             Answer page = web.call(new Request("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
             if (!page.isDone()) {

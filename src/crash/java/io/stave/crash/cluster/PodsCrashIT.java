@@ -11,12 +11,12 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What {@code src/main/package/kubernetes} runs, with what Kubernetes does to its pods. */
+/** Tests the manifests in {@code src/main/package/kubernetes} under simulated Kubernetes pod events. */
 class PodsCrashIT {
 
     @Test
     @Tag("long")
-    void aServerBecomesAClusterWhichOutlivesItsAddressesAndDisks() throws Exception {
+    void serverGrowsIntoAClusterThatSurvivesNewIpsAndDisks() throws Exception {
         String obstacle = Namespace.obstacle(List.of("ip", "tc", "nsenter", "bash"));
         assumeTrue(obstacle == null, "SKIPPED: " + obstacle);
         Scratch scratch = Scratch.create("pods");

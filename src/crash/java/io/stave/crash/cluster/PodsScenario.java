@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Runs the commands of the manifests for three pods, each in a network namespace, and does to them what Kubernetes
- * does: a pod that comes back has another address, and its name leads there. Runs in a {@link Namespace#MACHINE}; its
- * argument is a directory.
+ * Runs the manifests' commands for three pods, each in its own network namespace, and mimics Kubernetes: a restarted
+ * pod gets a new address, to which its name then resolves. Runs in a {@link Namespace#MACHINE} and takes a directory as
+ * its argument.
  */
 public final class PodsScenario {
 
@@ -41,7 +41,7 @@ public final class PodsScenario {
     private static final String CLUSTER = "cluster.yaml";
     private static final String RESTORE = "restore.yaml";
     private static final int PODS = 3;
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final int ADDRESSES = 16;
 
     /** A pod: its address is that of a namespace, and its disk outlasts it. */
@@ -107,7 +107,7 @@ public final class PodsScenario {
         start(0);
         awaitReady(0);
         token = execute(0, "stave", "token", "create", "shop").strip();
-        RegionScenario.until(PATIENCE, "the token is good", () -> put(0, "one") == 200);
+        RegionScenario.until(TIMEOUT, "the token is good", () -> put(0, "one") == 200);
         stop(0);
 
         manifest = CLUSTER;
@@ -261,7 +261,7 @@ public final class PodsScenario {
     private void awaitReady(int... which) throws Exception {
         for (int pod : which) {
             RegionScenario.until(
-                    PATIENCE, "stave-" + pod + " is ready at " + network.address(pods.get(pod).place), () -> {
+                    TIMEOUT, "stave-" + pod + " is ready at " + network.address(pods.get(pod).place), () -> {
                         if (pods.get(pod).process.isAlive()) {
                             return isReady(pod);
                         }

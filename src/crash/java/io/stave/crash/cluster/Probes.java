@@ -19,18 +19,18 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Asks the nodes of a {@link TestCluster} whether they do their work. Clients go where they are answered, and so would
- * not notice a node or a shard that is stuck.
+ * Checks that every node of a {@link TestCluster} serves requests. Clients fail over to working nodes, so they would
+ * not notice a stuck node or shard.
  */
 final class Probes {
 
     /** Enough for some of them to lie in each shard. */
     private static final int KEYS = 16;
 
-    private static final int PATIENCE_MILLIS = 2_000;
+    private static final int TIMEOUT_MILLIS = 2_000;
 
     /** A node names no more of the writes that came too late. */
-    private static final int MOST_LISTED = 1_000;
+    private static final int MAX_LISTED = 1_000;
 
     /** A value that is written once, and that disks may damage. */
     private static final String WITNESS = "witness";
@@ -54,7 +54,7 @@ final class Probes {
 
     /** What a node answers to somebody with a token; a refusal if it does not. */
     Answer ask(int node, String token, Request request) {
-        try (ServerConnection web = new ServerConnection(cluster.http().get(node), true, PATIENCE_MILLIS)) {
+        try (ServerConnection web = new ServerConnection(cluster.http().get(node), true, TIMEOUT_MILLIS)) {
             return web.logIn(token).call(request);
         } catch (IOException e) {
             return NONE;
@@ -115,10 +115,10 @@ final class Probes {
     /** The keys for which the members that answer list a write that came too late; any key if a list is cut short. */
     Predicate<String> refusedHandOffs() {
         Set<String> keys = new HashSet<>();
-        try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+        try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
             for (int node : cluster.members()) {
                 List<Item> items = client.handOffs(cluster.name(node));
-                if (items.size() >= MOST_LISTED) {
+                if (items.size() >= MAX_LISTED) {
                     return key -> true;
                 }
                 items.forEach(item -> keys.add(new String(item.write().key().bytes(), StandardCharsets.UTF_8)));

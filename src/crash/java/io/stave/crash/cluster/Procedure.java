@@ -1,6 +1,6 @@
 package io.stave.crash.cluster;
 
-import static io.stave.crash.cluster.TestCluster.NOBODY;
+import static io.stave.crash.cluster.TestCluster.NO_NODE;
 
 import io.stave.server.service.ServiceException;
 import java.io.IOException;
@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
-/** What whoever runs a cluster does to it. Each can be repeated if it was interrupted, and then ends well. */
+/** The operator procedures. Each must succeed when retried after an interruption. */
 enum Procedure {
     /** Another cluster begins, with the data of a backup or none. */
     FOUND("create", "restore") {
@@ -24,7 +24,7 @@ enum Procedure {
                 cluster.awaitWrites(WRITES_IN_BACKUP);
                 cluster.operator.backUp(node, backups);
             }
-            return new Run(node, NOBODY, () -> {
+            return new Run(node, NO_NODE, () -> {
                 cluster.operator.found(node, null);
                 cluster.operator.retire(node);
                 cluster.operator.found(node, backups);
@@ -36,7 +36,7 @@ enum Procedure {
         @Override
         Run begin(TestCluster cluster, SplittableRandom random) {
             int node = cluster.operator.spare();
-            return new Run(node, NOBODY, () -> cluster.operator.join(node, ""));
+            return new Run(node, NO_NODE, () -> cluster.operator.join(node, ""));
         }
     },
     REMOVE("remove") {
@@ -49,7 +49,7 @@ enum Procedure {
         Run begin(TestCluster cluster, SplittableRandom random) throws InterruptedException {
             int node = random.nextBoolean() ? cluster.leader() : cluster.operator.anyMember(random);
             cluster.node(node).isLeaving = true;
-            return new Run(node, NOBODY, () -> {
+            return new Run(node, NO_NODE, () -> {
                 cluster.operator.remove(node);
                 cluster.operator.retire(node);
             });
@@ -66,7 +66,7 @@ enum Procedure {
             if (isLost) {
                 cluster.lose(old);
             }
-            return new Run(node, isLost ? old : NOBODY, () -> cluster.operator.replace(old, node));
+            return new Run(node, isLost ? old : NO_NODE, () -> cluster.operator.replace(old, node));
         }
     },
     /** Two shards more, one right after the other. */
@@ -81,7 +81,7 @@ enum Procedure {
         @Override
         Run begin(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int count = Math.max(1, cluster.operator.shards()) + 2;
-            return new Run(cluster.leader(), NOBODY, () -> cluster.operator.divide(count));
+            return new Run(cluster.leader(), NO_NODE, () -> cluster.operator.divide(count));
         }
     },
     /** The node that leads stops as it is asked to, for which it hands over the lead, and comes back. */
@@ -159,7 +159,7 @@ enum Procedure {
      * A procedure that is about to begin.
      *
      * @param subject the node that it is about
-     * @param absent a voter that is away meanwhile, or without its data; {@link TestCluster#NOBODY} if none is
+     * @param absent a voter that is away meanwhile, or without its data; {@link TestCluster#NO_NODE} if none is
      */
     record Run(int subject, int absent, Action action) {
 

@@ -1,6 +1,6 @@
 package io.stave.crash.cluster;
 
-import static io.stave.crash.cluster.TestCluster.NOBODY;
+import static io.stave.crash.cluster.TestCluster.NO_NODE;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 
@@ -25,14 +25,14 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Changes a cluster while clients use it, and has something go wrong at each step of each {@link Procedure}: the node
- * that comes to the step is held there, and it or another one is killed, paused, cut off or lost. Runs in a
+ * Reconfigures a cluster under client load and injects a fault at each step of each {@link Procedure}: the node that
+ * reaches the step is held there, while it or another node is killed, paused, partitioned or lost. Runs in a
  * {@link Namespace#MACHINE}.
  */
 public final class ProcedureScenario {
 
     /** What is done to a node. */
-    private enum Damage {
+    private enum Fault {
         KILL,
         PAUSE,
         CUT,
@@ -51,12 +51,12 @@ public final class ProcedureScenario {
     }
 
     /** One of all that is to be tried; the step was seen so many times at one node. */
-    private record Case(Procedure procedure, String step, long times, Victim victim, Damage damage) {
+    private record Case(Procedure procedure, String step, long times, Victim victim, Fault damage) {
         /** A founder is alone, and nothing survives the loss of the last node. */
         boolean makesSense() {
             return switch (procedure) {
-                case FOUND -> victim == Victim.HELD && damage == Damage.KILL;
-                case RECOVER -> damage != Damage.LOSS;
+                case FOUND -> victim == Victim.HELD && damage == Fault.KILL;
+                case RECOVER -> damage != Fault.LOSS;
                 default -> true;
             };
         }
@@ -71,13 +71,13 @@ public final class ProcedureScenario {
         private long longestNanos;
     }
 
-    private static final int MOST_TIMES = 3;
+    private static final int MAX_OCCURRENCES = 3;
     private static final int DISTANCE_MILLIS = 150;
-    private static final int LONGEST_HOLD_MILLIS = 300;
-    private static final int LONGEST_ABSENCE_MILLIS = 6_000;
+    private static final int MAX_HOLD_MILLIS = 300;
+    private static final int MAX_DOWNTIME_MILLIS = 6_000;
 
     /** Ten seconds are promised to users, but all nodes and clients share this machine. */
-    private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long MAX_OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Map<String, String> settings;
     private final SplittableRandom random;
@@ -128,7 +128,7 @@ public final class ProcedureScenario {
         tallies.forEach((procedure, tally) -> System.out.printf(
                 "| %s | %d | %d | %d | %d | %.1f s |%n",
                 procedure, tally.steps, tally.cases, tally.tried, tally.missed, tally.longestNanos / 1e9));
-        return survived ? 0 : ClusterScenario.CONVICTED;
+        return survived ? 0 : ClusterScenario.VIOLATION_EXIT_CODE;
     }
 
     private boolean isUnfinished() {
@@ -168,7 +168,7 @@ public final class ProcedureScenario {
         Run run = procedure.begin(cluster, random);
         if (isFar) {
             System.out.println(procedure + " among nodes that are far from each other");
-            for (int node = 0; node < TestCluster.MOST_NODES; node++) {
+            for (int node = 0; node < TestCluster.MAX_NODES; node++) {
                 cluster.turnOn(node, FaultSwitches.DISTANCE, DISTANCE_MILLIS);
             }
         }
@@ -180,7 +180,7 @@ public final class ProcedureScenario {
         Map<String, Long> steps;
         int times = 0;
         do { // On a busy machine a node that starts may take the others for down, and ask for a restart later.
-            if (times++ == MOST_TIMES) {
+            if (times++ == MAX_OCCURRENCES) {
                 throw new AssertionError("a node has to be helped, though nothing disturbs " + procedure);
             }
             cluster.heal();
@@ -193,7 +193,7 @@ public final class ProcedureScenario {
         int before = cases.size();
         steps.forEach((step, seen) -> {
             for (Victim victim : Victim.values()) {
-                for (Damage damage : Damage.values()) {
+                for (Fault damage : Fault.values()) {
                     cases.add(new Case(procedure, step, seen, victim, damage));
                 }
             }
@@ -220,7 +220,7 @@ public final class ProcedureScenario {
         Map<String, Integer> due = new TreeMap<>();
         left.forEach((step, itsCases) -> {
             if (itsCases.size() == most) {
-                due.put(step, 1 + random.nextInt((int) Math.min(MOST_TIMES, itsCases.get(0).times)));
+                due.put(step, 1 + random.nextInt((int) Math.min(MAX_OCCURRENCES, itsCases.get(0).times)));
             }
         });
         return due;
@@ -236,7 +236,7 @@ public final class ProcedureScenario {
         int another = random.nextInt(Integer.MAX_VALUE);
         Map<String, Integer> due = due(procedure);
         Tally tally = tallies.get(procedure);
-        int struck = NOBODY;
+        int struck = NO_NODE;
         cluster.steps.hold(due);
         cluster.operator.begin(run.action());
         while (!cluster.operator.isIdle()) {
@@ -250,11 +250,11 @@ public final class ProcedureScenario {
                     Victim.LEADER, leader,
                     Victim.SUBJECT, run.subject(),
                     Victim.ANOTHER, another(cluster, held.node(), another));
-            int before = struck == NOBODY || cluster.isReady(struck) ? NOBODY : struck;
+            int before = struck == NO_NODE || cluster.isReady(struck) ? NO_NODE : struck;
             List<Case> possible = cases.stream()
                     .filter(one -> one.procedure == procedure && one.step.equals(held.step()))
                     .filter(one -> cluster.node(victims.get(one.victim)).isAlive())
-                    .filter(one -> before == NOBODY || victims.get(one.victim) == before)
+                    .filter(one -> before == NO_NODE || victims.get(one.victim) == before)
                     .toList();
             if (possible.isEmpty()) {
                 cluster.steps.pass(held);
@@ -270,17 +270,17 @@ public final class ProcedureScenario {
                     System.currentTimeMillis(), procedure, now.step, held.node(), now.damage, now.victim, struck);
             System.out.flush();
             clients.rest(false);
-            TimeUnit.MILLISECONDS.sleep(random.nextInt(LONGEST_HOLD_MILLIS)); // for requests to run into it
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_HOLD_MILLIS)); // for requests to run into it
             tally.longestNanos = Math.max(tally.longestNanos, interrupt(cluster, now, run, struck));
             System.out.println();
             clients.rest(true);
-            if (now.damage != Damage.LOSS) {
+            if (now.damage != Fault.LOSS) {
                 cluster.steps.hold(due);
             }
             cluster.repair();
         }
         cluster.steps.release();
-        if (struck == NOBODY) {
+        if (struck == NO_NODE) {
             System.out.println(procedure + " did not come to " + due);
             for (String step : due.keySet()) {
                 cases.stream()
@@ -307,7 +307,7 @@ public final class ProcedureScenario {
         boolean isNewcomer = victim == run.subject() && now.procedure == Procedure.REPLACE;
         boolean hasMajority = now.procedure == Procedure.RECOVER
                 ? !node.hasData()
-                : run.absent() == NOBODY || run.absent() == victim || isNewcomer;
+                : run.absent() == NO_NODE || run.absent() == victim || isNewcomer;
         boolean wasLost = node.isLost;
         cluster.disturb();
         node.isLost = true;
@@ -323,14 +323,14 @@ public final class ProcedureScenario {
             cluster.probes.awaitService(other -> other == run.subject() && now.procedure != Procedure.RECOVER);
             waited = System.nanoTime() - start;
             System.out.printf(", served after %5d ms", waited / 1_000_000);
-            if (waited > LONGEST_NANOS) {
+            if (waited > MAX_OUTAGE_NANOS) {
                 throw new AssertionError("some node did not serve for " + waited / 1_000_000 + " ms");
             }
         }
         if (!hasMajority || random.nextBoolean()) {
-            TimeUnit.MILLISECONDS.sleep(random.nextInt(LONGEST_ABSENCE_MILLIS)); // for timeouts to strike
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_DOWNTIME_MILLIS)); // for timeouts to strike
         }
-        boolean isLoss = now.damage == Damage.LOSS && hasMajority;
+        boolean isLoss = now.damage == Fault.LOSS && hasMajority;
         if (isLoss && cluster.spoil(victim)) {
             cluster.wipe(victim);
         }

@@ -9,14 +9,14 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine.Command;
 
-/** Whoever adds a way to change a cluster has to say what happens if it is interrupted. */
+/** Ensures that every command that changes a cluster has an interruption test. */
 class ProcedureTest {
 
     /** They show something; regions have a trial of their own, and the tour only calls the others. */
     private static final Set<String> OTHERS = Set.of("status", "handoffs", "primary", "tour");
 
     @Test
-    void eachCommandThatChangesAClusterIsInterruptedAtEachStep() {
+    void everyMutatingClusterCommandHasAProcedure() {
         Set<String> expected = new TreeSet<>();
         for (Class<?> command :
                 ClusterCommand.class.getAnnotation(Command.class).subcommands()) {

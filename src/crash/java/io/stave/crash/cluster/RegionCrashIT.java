@@ -11,15 +11,15 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The loss of the region whose nodes vote, and its return, with real servers and a network between regions. */
+/** Tests the loss and return of the voting region, with real servers and a network between the regions. */
 @Tag("proof")
 class RegionCrashIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(20);
+    private static final Duration TIMEOUT = Duration.ofMinutes(20);
 
     @Test
     @Tag("long")
-    void theOtherRegionGoesOnWithAllThatHasReachedIt() throws Exception {
+    void secondaryRegionTakesOverWithAllReplicatedData() throws Exception {
         String obstacle = Namespace.obstacle(List.of("ip", "tc", "nsenter"));
         assumeTrue(obstacle == null, "SKIPPED: " + obstacle);
         Scratch scratch = Scratch.create("regions");
@@ -28,7 +28,7 @@ class RegionCrashIT {
                 RegionScenario.class,
                 List.of(),
                 List.of(scratch.path().toString()))) {
-            int exit = trial.join(PATIENCE);
+            int exit = trial.join(TIMEOUT);
             System.out.println(trial.output());
             assertEquals(0, exit, () -> "evidence in " + scratch.path());
             scratch.delete();

@@ -7,8 +7,8 @@ import io.stave.crash.support.ServerConnection;
 import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.TestNetwork;
 import io.stave.server.Main;
+import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;
-import io.stave.server.cluster.Founding;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.ServiceException;
@@ -31,8 +31,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three nodes in one region and two in another, 40 ms away, of which the first is cut off while clients write there.
- * The others go on, and then the first comes back. Runs in a {@link Namespace#MACHINE}; its argument is a directory.
+ * Runs three nodes in one region and two in another, 40 ms apart, and partitions the first region while clients write
+ * to it. The second takes over, and then the first returns. Runs in a {@link Namespace#MACHINE} and takes a directory
+ * as its argument.
  */
 public final class RegionScenario {
 
@@ -40,7 +41,7 @@ public final class RegionScenario {
     private static final List<Integer> US = List.of(0, 1, 2);
     private static final List<Integer> EU = List.of(3, 4);
     private static final int DELAY_MILLIS = 40;
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final Pattern VERSION = Pattern.compile("\"version\":(\\d+)");
 
     private final Path directory;
@@ -88,7 +89,7 @@ public final class RegionScenario {
     }
 
     private static void until(String what, Callable<Boolean> condition) throws Exception {
-        until(PATIENCE, what, condition);
+        until(TIMEOUT, what, condition);
     }
 
     /** Waits for something, and says how long that took. */
@@ -220,7 +221,7 @@ public final class RegionScenario {
         arguments.addAll(List.of(words));
         arguments.addAll(List.of("--data", data(node).toString()));
         try (Jvm command = Jvm.start(network.enter(node), Main.class, List.of(), arguments)) {
-            int exit = command.join(PATIENCE);
+            int exit = command.join(TIMEOUT);
             System.out.println(String.join(" ", arguments) + " ends with " + exit + ":\n" + command.output());
             return command.output();
         }
@@ -229,7 +230,7 @@ public final class RegionScenario {
     private boolean votes(int asked, List<Integer> voters, int count) throws IOException {
         try (ClusterClient client = new ClusterClient(data(asked))) {
             List<String> names = voters.stream()
-                    .map(node -> network.address(node) + ":" + Founding.PORT)
+                    .map(node -> network.address(node) + ":" + ClusterBootstrap.PORT)
                     .toList();
             List<MemberState> members = client.members();
             return members.size() == count
@@ -255,7 +256,7 @@ public final class RegionScenario {
 
     private void run() throws Exception {
         Path first = Files.createDirectories(data(0));
-        String unused = Founding.found(first, network.address(0) + ":" + Founding.PORT);
+        String unused = ClusterBootstrap.create(first, network.address(0) + ":" + ClusterBootstrap.PORT);
         boolean isFar = delay();
         for (int node = 0; node < NODES; node++) {
             int started = node;

@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Requests with an {@code Idempotency-Key}, which are sent again later: the answer has to be that of the first time.
+ * A workload that sends requests with an {@code Idempotency-Key} and resends them later. The response must equal the
+ * original one.
  */
 final class RepeatedRequests implements ClientWorkload {
 

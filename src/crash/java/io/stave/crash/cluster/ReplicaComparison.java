@@ -20,12 +20,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Compares the data of the nodes byte by byte, when no client writes any more. Replicas that were ended at different
- * entries of their log say nothing about each other, so the nodes are started again until each was compared.
+ * Compares the nodes' data byte by byte after clients have stopped writing. Replicas stopped at different log indexes
+ * cannot be compared, so the nodes are restarted until every replica has been compared.
  */
 final class ReplicaComparison {
 
-    private record Place(int shard, int node) {}
+    private record ReplicaId(int shard, int node) {}
 
     private ReplicaComparison() {}
 
@@ -35,22 +35,22 @@ final class ReplicaComparison {
      * @throws AssertionError if it differs, or a replica never comes to have what another one has
      */
     static void run(TestCluster cluster) throws IOException, InterruptedException {
-        Set<Place> compared = new HashSet<>();
+        Set<ReplicaId> compared = new HashSet<>();
         for (long seconds = 1; ; seconds *= 2) {
             TimeUnit.SECONDS.sleep(seconds); // for the last entries to reach all replicas
-            List<Place> left = replicas(cluster);
+            List<ReplicaId> left = replicas(cluster);
             for (int node : cluster.members()) {
                 int unused = cluster.node(node).process.kill();
             }
             Map<Integer, Map<Integer, String>> digests = digests(cluster, left);
             System.out.println("The data after all, by shard and node: " + digests);
             for (int shard : digests.keySet()) {
-                equal(shard, digests.get(shard)).forEach(node -> compared.add(new Place(shard, node)));
+                equal(shard, digests.get(shard)).forEach(node -> compared.add(new ReplicaId(shard, node)));
             }
             left.removeAll(compared);
             if (left.isEmpty()) {
                 return;
-            } else if (2 * seconds > TestCluster.PATIENCE.toSeconds()) {
+            } else if (2 * seconds > TestCluster.TIMEOUT.toSeconds()) {
                 throw new AssertionError("no other replica ever had the data of " + left + ": " + digests);
             }
             cluster.members().forEach(cluster::upgrade); // The tested release has opened their stores.
@@ -59,11 +59,11 @@ final class ReplicaComparison {
     }
 
     /** Those that have to be equal. A node may still have a replica that it has given up, or be getting one. */
-    private static List<Place> replicas(TestCluster cluster) throws InterruptedException {
+    private static List<ReplicaId> replicas(TestCluster cluster) throws InterruptedException {
         List<ShardInfo> shards = new ArrayList<>();
         cluster.await(() -> {
             shards.clear();
-            try (ClusterClient client = cluster.client(TestCluster.NOBODY)) {
+            try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
                 shards.addAll(client.shards());
                 shards.removeIf(ShardInfo::isEverywhere);
                 return shards.stream().allMatch(ShardInfo::isLed);
@@ -71,21 +71,21 @@ final class ReplicaComparison {
                 return false;
             }
         });
-        List<Place> places = new ArrayList<>();
+        List<ReplicaId> places = new ArrayList<>();
         for (int node : cluster.members()) {
-            places.add(new Place(GroupContext.HOME, node));
+            places.add(new ReplicaId(GroupContext.HOME, node));
             for (ShardInfo shard : shards) {
                 if (shard.nodes().subList(0, shard.voters()).contains(cluster.name(node))) {
-                    places.add(new Place(shard.number(), node));
+                    places.add(new ReplicaId(shard.number(), node));
                 }
             }
         }
         return places;
     }
 
-    private static Map<Integer, Map<Integer, String>> digests(TestCluster cluster, List<Place> places) {
+    private static Map<Integer, Map<Integer, String>> digests(TestCluster cluster, List<ReplicaId> places) {
         Map<Integer, Map<Integer, String>> digests = new TreeMap<>();
-        for (Place place : places) {
+        for (ReplicaId place : places) {
             Path root = NodeDirectory.of(cluster.node(place.node).data());
             Path data = root.resolve(place.shard == GroupContext.HOME ? "data" : "shards/" + place.shard + "/data");
             Map<Integer, String> ofShard = digests.computeIfAbsent(place.shard, shard -> new TreeMap<>());

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a node answers in the time that the pages promise. Time in which it did not even answer a probe does not
- * count: its process was paused or had no processor.
+ * Checks that a node responds within the documented time. Periods in which it did not even answer a probe are excluded,
+ * since its process was paused or starved of CPU.
  */
 final class ResponseTimeMonitor implements AutoCloseable {
 
@@ -23,9 +23,9 @@ final class ResponseTimeMonitor implements AutoCloseable {
     /** Nodes and clients share a machine that is busy. */
     private static final long TOLERANCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private static final long LONGEST_REFUSAL_SECONDS = 10;
-    private static final long LONGEST_SECONDS = 20;
-    private static final long LONGEST_AT_ALL_SECONDS = 40;
+    private static final long MAX_REJECTION_SECONDS = 10;
+    private static final long MAX_RESPONSE_SECONDS = 20;
+    private static final long MAX_CONSISTENCY_ALL_SECONDS = 40;
 
     private record Silence(long from, long to) {}
 
@@ -95,8 +95,8 @@ final class ResponseTimeMonitor implements AutoCloseable {
      */
     void judge(Request request, @Nullable Answer answer, long start, long end) {
         long limit = request.before().contains("X-Consistency-Level: all")
-                ? LONGEST_AT_ALL_SECONDS
-                : answer != null && answer.isRefused() ? LONGEST_REFUSAL_SECONDS : LONGEST_SECONDS;
+                ? MAX_CONSISTENCY_ALL_SECONDS
+                : answer != null && answer.isRefused() ? MAX_REJECTION_SECONDS : MAX_RESPONSE_SECONDS;
         long late = end - start - silence(start, end) - TimeUnit.SECONDS.toNanos(limit);
         if (late > TOLERANCE_NANOS) {
             throw new AssertionError("node " + node + " has answered " + (answer == null ? "nothing" : answer)

@@ -5,30 +5,30 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 
-/** The bytes that stand for a value, a number: a few, or several parts. */
+/** Encodes a test value, which is a number, as bytes: from a few bytes up to several chunks. */
 final class ScenarioValues {
 
-    static final int LONGEST_IN_TRANSACTION = 1 << 20;
+    static final int MAX_TRANSACTION_VALUE_LENGTH = 1 << 20;
 
     /** One value in so many is long, and so sent in several parts. */
     private static final int LONG_VALUE = 300;
 
-    private static final int LONGEST = 3_000_000;
+    private static final int MAX_LENGTH = 3_000_000;
 
     /** Values below 0 are for an upload. */
-    private static final int LONGEST_UPLOAD = 40_000_000;
+    private static final int MAX_UPLOAD_LENGTH = 40_000_000;
 
-    private static final int SHORTEST = 20;
+    private static final int MIN_LENGTH = 20;
 
     private ScenarioValues() {}
 
     static byte[] bytes(long value) {
         SplittableRandom random = new SplittableRandom(value);
-        int length = random.nextInt(value < 0 ? LONGEST_UPLOAD : isLong(value) ? LONGEST : 1_000);
-        byte[] bytes = new byte[SHORTEST + length];
+        int length = random.nextInt(value < 0 ? MAX_UPLOAD_LENGTH : isLong(value) ? MAX_LENGTH : 1_000);
+        byte[] bytes = new byte[MIN_LENGTH + length];
         random.nextBytes(bytes);
         byte[] number = String.format("%020d", value).getBytes(ISO_8859_1);
-        System.arraycopy(number, 0, bytes, 0, SHORTEST);
+        System.arraycopy(number, 0, bytes, 0, MIN_LENGTH);
         return bytes;
     }
 
@@ -38,7 +38,7 @@ final class ScenarioValues {
 
     /** What bytes stand for, all of them checked. */
     static long value(byte[] bytes) {
-        long value = Long.parseLong(new String(bytes, 0, Math.min(SHORTEST, bytes.length), ISO_8859_1));
+        long value = Long.parseLong(new String(bytes, 0, Math.min(MIN_LENGTH, bytes.length), ISO_8859_1));
         if (!Arrays.equals(bytes, bytes(value))) {
             throw new AssertionError("value " + value + " has other bytes than were written");
         }

@@ -12,13 +12,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Runs trials of a cluster, each in a process with a network and disks of its own. */
+/** Runs cluster scenarios, each in a process with its own network and disks. */
 final class Scenarios {
 
     /** What a trial needs beyond a JDK. */
     private static final List<String> TOOLS = List.of("ip", "tc", "nsenter", "mkfs.ext4", "xfs_io", "mount", "umount");
 
-    private static final Duration PATIENCE = Duration.ofMinutes(20);
+    private static final Duration TIMEOUT = Duration.ofMinutes(20);
 
     private Scenarios() {}
 
@@ -52,10 +52,10 @@ final class Scenarios {
         System.out.println(main.getSimpleName() + " "
                 + arguments.stream().filter(one -> !one.startsWith("release=")).toList());
         try (Jvm trial = Jvm.start(isolated ? Namespace.MACHINE : List.of(), main, List.of(), arguments)) {
-            int exit = trial.join(PATIENCE.plusMinutes(minutes));
+            int exit = trial.join(TIMEOUT.plusMinutes(minutes));
             System.out.println(trial.output());
             assertTrue(
-                    exit == 0 || exit == ClusterScenario.CONVICTED,
+                    exit == 0 || exit == ClusterScenario.VIOLATION_EXIT_CODE,
                     () -> "Exit " + exit + ", evidence in " + scratch.path() + ":\n" + trial.output());
             if (exit == 0 || isWanted) {
                 scratch.delete();

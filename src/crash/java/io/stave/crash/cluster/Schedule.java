@@ -11,11 +11,11 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Moves in their order, whatever the state of the cluster: any part of a schedule is one too, so that one that has
- * found a fault can be shortened.
+ * A sequence of faults that is valid in any cluster state. Any subsequence is also a schedule, so a failing one can be
+ * shrunk.
  *
- * @param clock by how many milliseconds that of the first node is wrong when the cluster is founded
- * @param drift by how many thousandths it runs too fast
+ * @param clock the first node's clock offset when the cluster is created, in milliseconds
+ * @param drift how much too fast that clock runs, in parts per thousand
  */
 record Schedule(long clock, int drift, List<Entry> entries) {
 
@@ -25,10 +25,10 @@ record Schedule(long clock, int drift, List<Entry> entries) {
     /** Members are counted round and round up to this, which three, four and five divide. */
     private static final int PLACES = 60;
 
-    private static final int LONGEST_PAUSE = 1_200;
-    private static final int MOST_AMOUNT = 1_000_000;
-    private static final int WORST_CLOCK_MILLIS = 10_000_000;
-    private static final String FOUNDED = ": ";
+    private static final int MAX_PAUSE = 1_200;
+    private static final int MAX_AMOUNT = 1_000_000;
+    private static final int MAX_CLOCK_OFFSET_MILLIS = 10_000_000;
+    private static final String HEADER_SEPARATOR = ": ";
     private static final String END = "; ";
 
     /**
@@ -40,14 +40,14 @@ record Schedule(long clock, int drift, List<Entry> entries) {
     record Entry(int pause, NemesisFault move, int node, int amount) {
 
         private static Entry random(SplittableRandom random, NemesisFault move) {
-            int pause = random.nextInt(3) == 0 ? 0 : random.nextInt(LONGEST_PAUSE); // often several at once
+            int pause = random.nextInt(3) == 0 ? 0 : random.nextInt(MAX_PAUSE); // often several at once
             int node = random.nextInt(4) == 0 ? LEADER : random.nextInt(PLACES);
-            return new Entry(pause, move, node, random.nextInt(MOST_AMOUNT));
+            return new Entry(pause, move, node, random.nextInt(MAX_AMOUNT));
         }
 
         /** The node that it is about now. */
         int node(TestCluster cluster) {
-            int member = cluster.operator.other(TestCluster.NOBODY, node == LEADER ? amount : node);
+            int member = cluster.operator.other(TestCluster.NO_NODE, node == LEADER ? amount : node);
             return node == LEADER ? cluster.leaderNow(member) : member;
         }
 
@@ -68,7 +68,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
 
     /** How a cluster begins; it has no moves yet. */
     static Schedule founding(SplittableRandom random) {
-        long clock = random.nextBoolean() ? 0 : random.nextInt(-WORST_CLOCK_MILLIS, WORST_CLOCK_MILLIS);
+        long clock = random.nextBoolean() ? 0 : random.nextInt(-MAX_CLOCK_OFFSET_MILLIS, MAX_CLOCK_OFFSET_MILLIS);
         int drift = random.nextBoolean() ? 0 : NemesisFault.drift(random.nextInt(Integer.MAX_VALUE));
         return new Schedule(clock, drift, List.of());
     }
@@ -83,7 +83,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
     Schedule withRound(SplittableRandom random, int length, boolean mayDivide, boolean upgrades) {
         List<NemesisFault> moves = new ArrayList<>();
         for (NemesisFault move : NemesisFault.values()) {
-            if (NemesisFault.CURES.contains(move)) {
+            if (NemesisFault.REPAIRS.contains(move)) {
                 moves.addAll(Collections.nCopies(move.weight / 2, move));
             } else if (upgrades && move == NemesisFault.RESTART) {
                 moves.addAll(Collections.nCopies(move.weight, move));
@@ -105,7 +105,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
     }
 
     static Schedule parse(String text) {
-        String[] parts = text.split(FOUNDED);
+        String[] parts = text.split(HEADER_SEPARATOR);
         String[] founding = parts[0].strip().split(" ");
         return new Schedule(
                 Long.parseLong(founding[0]),
@@ -197,7 +197,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
     /** As {@link #parse} reads it. */
     @Override
     public String toString() {
-        return clock + " " + drift + FOUNDED
+        return clock + " " + drift + HEADER_SEPARATOR
                 + entries.stream().map(Entry::toString).collect(Collectors.joining(END));
     }
 }

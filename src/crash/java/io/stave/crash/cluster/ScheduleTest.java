@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What a trial prints can be played again, and is shortened to what matters. */
+/** Tests that a printed schedule can be replayed, and that a failing one is shrunk. */
 class ScheduleTest {
 
     private static final Schedule TWO_ROUNDS = Schedule.parse("-5 7: 1 DIVIDE 0 0; 2 KILL 1 0; 3 GO_AROUND 0 0; "
@@ -23,7 +23,7 @@ class ScheduleTest {
     }
 
     @Test
-    void whatIsPrintedIsReadAgain() {
+    void printedScheduleRoundTrips() {
         SplittableRandom random = new SplittableRandom(1);
         Schedule schedule =
                 Schedule.founding(random).withRound(random, 30, true, false).withRound(random, 30, true, false);
@@ -34,21 +34,21 @@ class ScheduleTest {
     }
 
     @Test
-    void onlyTheMovesAreLeftThatFindSomething() {
+    void shrinkingKeepsOnlyTheNecessaryFaults() {
         assertEquals(
                 "-5 7: 4 CUT 2 0; 11 PAUSE 0 0",
                 needing(NemesisFault.CUT, NemesisFault.PAUSE).toString());
     }
 
     @Test
-    void movesOfEarlierRoundsStayIfTheyAreNeeded() {
+    void shrinkingKeepsNecessaryFaultsOfEarlierRounds() {
         assertEquals(
                 List.of(NemesisFault.DIVIDE, NemesisFault.PAUSE),
                 moves(needing(NemesisFault.DIVIDE, NemesisFault.PAUSE)));
     }
 
     @Test
-    void whatFindsNothingASecondTimeStaysWhole() {
+    void irreproducibleScheduleIsNotShrunk() {
         assertSame(TWO_ROUNDS, needing(NemesisFault.ROT));
     }
 }

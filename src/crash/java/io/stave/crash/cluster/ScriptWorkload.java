@@ -7,8 +7,9 @@ import java.util.SplittableRandom;
 import java.util.function.IntFunction;
 
 /**
- * Asks for turns of an {@link RateLimitHistory} by a script that reads, decides and writes, as rate limiters for Redis
- * do. The script counts twice, in a string and in a hash. Now and then it has keyspace notifications begin or end.
+ * A workload that requests permits of a {@link RateLimitHistory} with a read-modify-write script, as Redis rate
+ * limiters do. The script keeps the count in both a string and a hash. The workload occasionally toggles keyspace
+ * notifications.
  */
 final class ScriptWorkload implements ClientWorkload {
 

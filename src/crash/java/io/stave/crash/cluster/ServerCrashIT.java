@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Scratch;
 import io.stave.server.Main;
@@ -27,14 +27,17 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** SIGKILL while clients write over the Redis protocol, again and again: what was answered with a number is there. */
+/**
+ * Repeatedly kills the server with SIGKILL while Redis clients write, and checks that every acknowledged write
+ * survives.
+ */
 @Tag("proof")
 class ServerCrashIT {
 
     private static final int CLIENTS = 8;
     private static final Pattern PORT = Pattern.compile("redis-cli -p (\\d+)");
 
-    private final int kills = Proof.of(2, 10, 200);
+    private final int kills = TestDepth.of(2, 10, 200);
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
     private final SplittableRandom random = new SplittableRandom(seed);
 
@@ -44,7 +47,7 @@ class ServerCrashIT {
     private final Semaphore written = new Semaphore(0);
 
     @Test
-    void everyAnsweredWriteIsThereAfterSigkill() throws Exception {
+    void everyAcknowledgedWriteSurvivesSigkill() throws Exception {
         Scratch scratch = Scratch.create("server");
         Path data = scratch.resolve("data");
         for (int i = 0; i < CLIENTS; i++) {

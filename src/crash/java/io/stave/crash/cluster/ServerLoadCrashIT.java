@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Scratch;
 import io.stave.crash.support.ServerConnection;
@@ -28,20 +28,20 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Clients of both protocols put, read and delete values of all lengths and leave in the middle of requests, while the
- * server has little memory and is killed now and then. Each key has what its last answer has said, and the server needs
- * no more memory in the end.
+ * Runs HTTP and Redis clients that put, read and delete values of all sizes and disconnect mid-request, against a
+ * server that has little memory and is killed occasionally. Each key must match its last response, and the server's
+ * memory use must not grow.
  */
 @Tag("proof")
 class ServerLoadCrashIT {
 
     private static final int CLIENTS = 8;
     private static final int KEYS = 5;
-    private static final int LONGEST = 20_000_000;
+    private static final int MAX_VALUE_LENGTH = 20_000_000;
     private static final Pattern PORTS = Pattern.compile("127.0.0.1:(\\d+)/kv(?s:.*)redis-cli -p (\\d+)");
 
-    private final int kills = Proof.of(2, 10, 200);
-    private final int mostRequests = Proof.of(1_000, 20_000, 20_000);
+    private final int kills = TestDepth.of(2, 10, 200);
+    private final int mostRequests = TestDepth.of(1_000, 20_000, 20_000);
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
     private final SplittableRandom random = new SplittableRandom(seed);
 
@@ -126,7 +126,7 @@ class ServerLoadCrashIT {
         }
 
         private Content content(ServerConnection server) {
-            int length = Math.min(LONGEST, choice.nextInt(1 << choice.nextInt(choice.nextInt(1, 26))));
+            int length = Math.min(MAX_VALUE_LENGTH, choice.nextInt(1 << choice.nextInt(choice.nextInt(1, 26))));
             boolean expires = !server.isHttp() && choice.nextInt(10) == 0;
             return new Content(
                     choice.nextLong(),
@@ -205,7 +205,7 @@ class ServerLoadCrashIT {
     }
 
     @Test
-    void keysHaveWhatTheLastAnswersSay() throws Exception {
+    void keysMatchTheirLastResponses() throws Exception {
         Scratch scratch = Scratch.create("server-load");
         List<Client> clients = new ArrayList<>();
         for (int i = 0; i < CLIENTS; i++) {
@@ -222,7 +222,7 @@ class ServerLoadCrashIT {
     }
 
     @Test
-    void aPipelineMayAskForMoreThanFitsIntoMemory() throws Exception {
+    void pipelineRepliesMayExceedTheHeap() throws Exception {
         Scratch scratch = Scratch.create("server-pipeline");
         try (Jvm server = start(scratch.resolve("data"));
                 ServerConnection redis =

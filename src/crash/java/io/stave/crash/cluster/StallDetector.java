@@ -3,7 +3,7 @@ package io.stave.crash.cluster;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** Notices when this process was held up: an answer may then have come long before a client has read it. */
+/** Detects pauses of this process, during which a response may arrive long before a client reads it. */
 final class StallDetector {
 
     private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);

@@ -17,9 +17,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Many users of a cluster, who write all keys once and then read ten times as often as they write: first as fast as it
- * answers, then at a part of that, whatever happens. Tells how many were answered, and how soon. Who gets no answer
- * asks another node, as an ordinary client does.
+ * A load generator that writes all keys once and then issues ten reads per write: first at full speed, then at a fixed
+ * fraction of that rate regardless of faults. Reports how many requests succeeded and their latency. Like a normal
+ * client, it retries a failed request on another node.
  */
 final class SteadyLoad implements AutoCloseable {
 

@@ -9,7 +9,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Learns from the nodes of a cluster which {@link Steps} they take, and holds one of them before a step. */
+/** Observes which {@link Steps} the nodes of a cluster take, and holds a node before a chosen step. */
 final class StepMonitor {
 
     private final List<TestNode> nodes;

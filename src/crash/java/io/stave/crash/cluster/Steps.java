@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a node does one after the other while a cluster is changed: rules of {@code steps.btm} tell each step here. A
- * test learns them, and may hold a node just before one of them. Public, for Byteman calls it.
+ * The steps that a node takes during a reconfiguration, as reported by the rules of {@code steps.btm}. A test can
+ * observe them and hold a node just before one. Public because Byteman calls it.
  */
 public final class Steps {
 

@@ -7,11 +7,11 @@ import io.stave.crash.support.ServerConnection;
 import io.stave.crash.support.TestNetwork;
 import io.stave.crash.support.Volume;
 import io.stave.server.Main;
+import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;
-import io.stave.server.cluster.Founding;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.ServiceException;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import java.io.IOException;
@@ -33,22 +33,19 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The nodes of a cluster, each a process of the server, and what can go wrong with them. {@link #heal} makes good
- * whatever went wrong.
- */
+/** A cluster of server processes with fault injection. {@link #heal} undoes all faults. */
 final class TestCluster implements AutoCloseable {
 
     /** Nothing that a cluster does by itself takes so long. */
-    static final Duration PATIENCE = Duration.ofSeconds(Integer.getInteger("stave.crash.patience", 120));
+    static final Duration TIMEOUT = Duration.ofSeconds(Integer.getInteger("stave.crash.patience", 120));
 
     /** Numbered from 0. */
     static final int NODES = 3;
 
     /** With those that only run while a fault wants them to. */
-    static final int MOST_NODES = 5;
+    static final int MAX_NODES = 5;
 
-    static final int NOBODY = -1;
+    static final int NO_NODE = -1;
 
     private static final int HTTP = 7379;
     private static final int REDIS = 6379;
@@ -63,7 +60,7 @@ final class TestCluster implements AutoCloseable {
     private static final int WRITES_AFTER_COPY = 60;
 
     /** What was done to nodes, for the report. */
-    enum Deed {
+    enum NodeEvent {
         KILL,
         PAUSE,
         STOP,
@@ -91,8 +88,8 @@ final class TestCluster implements AutoCloseable {
     /** Those that are to run. */
     private final SortedSet<Integer> members = new ConcurrentSkipListSet<>(List.of(0, 1, 2));
 
-    /** The one that has lost something, or {@link #NOBODY}. */
-    private volatile int spoilt = NOBODY;
+    /** The one that has lost something, or {@link #NO_NODE}. */
+    private volatile int spoilt = NO_NODE;
 
     private volatile boolean wasHelped;
 
@@ -105,7 +102,7 @@ final class TestCluster implements AutoCloseable {
     final ClusterOperator operator = new ClusterOperator(this);
     final Probes probes = new Probes(this);
     final Tokens tokens = new Tokens(this);
-    private final Map<Deed, Integer> deeds = new ConcurrentSkipListMap<>();
+    private final Map<NodeEvent, Integer> deeds = new ConcurrentSkipListMap<>();
 
     /**
      * Makes the machines.
@@ -116,9 +113,9 @@ final class TestCluster implements AutoCloseable {
      */
     TestCluster(Path scratch, boolean isolated, List<String> options, String release)
             throws IOException, InterruptedException {
-        this.network = isolated ? TestNetwork.isolated(MOST_NODES) : TestNetwork.loopback();
+        this.network = isolated ? TestNetwork.isolated(MAX_NODES) : TestNetwork.loopback();
         this.options = options;
-        for (int i = 0; i < MOST_NODES; i++) {
+        for (int i = 0; i < MAX_NODES; i++) {
             Path directory = Files.createDirectories(scratch.resolve("node" + i));
             Files.createDirectory(directory.resolve("switches"));
             Volume volume = isolated ? Volume.formatUnsafe("ext4", directory, VOLUME_BYTES) : null;
@@ -133,9 +130,9 @@ final class TestCluster implements AutoCloseable {
      */
     void found(boolean guarded) throws IOException, InterruptedException {
         Path first = Files.createDirectories(nodes.get(0).data());
-        String unused = Founding.found(first, name(0));
+        String unused = ClusterBootstrap.create(first, name(0));
         if (guarded) {
-            token = new Access(first).create(new Grant("clients", Right.ADMIN, null));
+            token = new AccessControl(first).create(new Grant("clients", Right.ADMIN, null));
         }
         start(0);
         nodes.get(0).process.await(READY);
@@ -148,7 +145,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Waits until all nodes are members, and say that they may be asked. */
     void awaitMembers() throws InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (int node : members) {
             while (!isReady(node)) {
                 if (System.nanoTime() > deadline) {
@@ -189,7 +186,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     void await(BooleanSupplier condition) throws InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
                 throw new AssertionError("it does not come about\n" + operator.sees() + output());
@@ -211,7 +208,7 @@ final class TestCluster implements AutoCloseable {
     /** Whether something that began at a time of {@link System#nanoTime} should be done by now. */
     boolean isOverdue(long begun) {
         long calm = calmSince;
-        return calm != Long.MAX_VALUE && System.nanoTime() - Math.max(begun, calm) > PATIENCE.toNanos();
+        return calm != Long.MAX_VALUE && System.nanoTime() - Math.max(begun, calm) > TIMEOUT.toNanos();
     }
 
     /** Names those who write, so that {@link #awaitWrite} can ask them. */
@@ -221,15 +218,15 @@ final class TestCluster implements AutoCloseable {
 
     /** Waits until a write is acknowledged that begins after this call. */
     void awaitWrite() throws InterruptedException {
-        if (!clients.awaitWrite(System.nanoTime(), PATIENCE.toMillis())) {
-            throw new AssertionError("no write was acknowledged for " + PATIENCE.toSeconds() + " s");
+        if (!clients.awaitWrite(System.nanoTime(), TIMEOUT.toMillis())) {
+            throw new AssertionError("no write was acknowledged for " + TIMEOUT.toSeconds() + " s");
         }
     }
 
     /** Waits until so many writes were acknowledged. */
     void awaitWrites(int count) throws InterruptedException {
         long enough = clients.writes.get() + count;
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (clients.writes.get() < enough) {
             if (System.nanoTime() > deadline) {
                 throw new AssertionError("hardly any write is acknowledged");
@@ -247,12 +244,12 @@ final class TestCluster implements AutoCloseable {
     }
 
     private List<InetSocketAddress> addresses(int port) {
-        return IntStream.range(0, MOST_NODES)
+        return IntStream.range(0, MAX_NODES)
                 .mapToObj(node -> new InetSocketAddress(network.address(node), port))
                 .toList();
     }
 
-    Map<Deed, Integer> deeds() {
+    Map<NodeEvent, Integer> deeds() {
         return deeds;
     }
 
@@ -261,18 +258,18 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Notes that something is done. */
-    void did(Deed deed) {
+    void did(NodeEvent deed) {
         deeds.merge(deed, 1, Integer::sum);
     }
 
-    private TestNode did(Deed deed, int node) {
+    private TestNode did(NodeEvent deed, int node) {
         did(deed);
         return nodes.get(node);
     }
 
     /** Whether each node has had a replica of all data so far. */
     boolean hasAllEverywhere() {
-        return !deeds.containsKey(Deed.DIVIDE)
+        return !deeds.containsKey(NodeEvent.DIVIDE)
                 || nodes.get(NODES).process == null && nodes.stream().allMatch(node -> node.losses.get() == 0);
     }
 
@@ -312,7 +309,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     int awaitLeaderOtherThan(int former) throws InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (System.nanoTime() < deadline) {
             for (int i : members) {
                 if (i != former && leads(i)) {
@@ -326,7 +323,7 @@ final class TestCluster implements AutoCloseable {
 
     void kill(int... which) throws InterruptedException {
         for (int i : which) {
-            TestNode node = did(Deed.KILL, i);
+            TestNode node = did(NodeEvent.KILL, i);
             if (node.process != null) {
                 int unused = node.process.kill();
             }
@@ -335,9 +332,9 @@ final class TestCluster implements AutoCloseable {
 
     /** SIGTERM; waits for a good end. */
     void stop(int which) throws IOException, InterruptedException {
-        TestNode node = did(Deed.STOP, which);
+        TestNode node = did(NodeEvent.STOP, which);
         node.process.terminate();
-        int exit = node.process.join(PATIENCE);
+        int exit = node.process.join(TIMEOUT);
         if (exit != 0) {
             throw new AssertionError("Exit " + exit + " after SIGTERM:\n" + node.process.output());
         }
@@ -346,7 +343,7 @@ final class TestCluster implements AutoCloseable {
     /** Has a node run the release that is tested, from its next start on. */
     void upgrade(int which) {
         if (isOld(which)) {
-            did(Deed.UPGRADE, which).classPath = System.getProperty("java.class.path");
+            did(NodeEvent.UPGRADE, which).classPath = System.getProperty("java.class.path");
         }
     }
 
@@ -379,7 +376,7 @@ final class TestCluster implements AutoCloseable {
         if (nodes.get(which).isLeaving) {
             return false;
         }
-        if (spoilt == NOBODY) {
+        if (spoilt == NO_NODE) {
             spoilt = which;
         }
         return spoilt == which;
@@ -397,7 +394,7 @@ final class TestCluster implements AutoCloseable {
         nodes.get(which).putBack();
     }
 
-    /** The node that has lost something since all were well, or {@link #NOBODY}. */
+    /** The node that has lost something since all were well, or {@link #NO_NODE}. */
     int spoilt() {
         return spoilt;
     }
@@ -425,12 +422,12 @@ final class TestCluster implements AutoCloseable {
     /** Deletes all that a node has; it does not run. */
     void wipe(int which) throws IOException {
         hasForgotten(which);
-        did(Deed.WIPE, which).wipe();
+        did(NodeEvent.WIPE, which).wipe();
     }
 
     /** Changes a bit in a file of a node, which does not run. */
     void damage(int which, SplittableRandom random) throws IOException {
-        did(Deed.DAMAGE, which).damage(random);
+        did(NodeEvent.DAMAGE, which).damage(random);
     }
 
     /** Has a node take a backup while clients write, and compares it with what they were answered. */
@@ -440,7 +437,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Begins to upload a long value to a node. */
     Thread upload(int which, SplittableRandom random) {
-        TestNode unused = did(Deed.UPLOAD, which);
+        TestNode unused = did(NodeEvent.UPLOAD, which);
         return clients.upload(which, random);
     }
 
@@ -452,7 +449,7 @@ final class TestCluster implements AutoCloseable {
     /** Waits until a node serves clients, or has found that it cannot. */
     void awaitStartOrEnd(int which) throws InterruptedException {
         Jvm process = nodes.get(which).process;
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (process.isAlive() && !process.printed(READY)) {
             if (System.nanoTime() > deadline) {
                 throw new AssertionError("node " + which + " neither starts nor ends\n" + process.output());
@@ -464,18 +461,18 @@ final class TestCluster implements AutoCloseable {
     /** Waits until a node has said something. */
     void await(int which, String text) throws InterruptedException {
         Jvm process = nodes.get(which).process;
-        process.await(PATIENCE, () -> process.output().contains(text), text);
+        process.await(TIMEOUT, () -> process.output().contains(text), text);
     }
 
     void pause(int which) throws IOException, InterruptedException {
-        did(Deed.PAUSE, which).pause();
+        did(NodeEvent.PAUSE, which).pause();
     }
 
     /** Takes what was not forced from the disks of some nodes, all at once, and ends them. */
     synchronized void cutPower(int... which) throws IOException, InterruptedException {
         for (int i : which) {
             // A force that the cut interrupts succeeds, which nobody must live to see.
-            TestNode node = did(Deed.POWER_CUT, i);
+            TestNode node = did(NodeEvent.POWER_CUT, i);
             if (node.runs()) {
                 node.process.pause();
             }
@@ -495,14 +492,14 @@ final class TestCluster implements AutoCloseable {
 
     /** Loses what one node sends to another. */
     void cut(int from, int to) throws IOException {
-        TestNode unused = did(Deed.CUT_LINK, from);
+        TestNode unused = did(NodeEvent.CUT_LINK, from);
         network.cut(from, to);
     }
 
     /** Cuts some nodes off from the others, but not from each other, nor from the clients. */
     void isolate(Integer... some) throws IOException {
         for (int node : some) {
-            for (int other = 0; other < MOST_NODES; other++) {
+            for (int other = 0; other < MAX_NODES; other++) {
                 if (!List.of(some).contains(other)) {
                     cut(node, other);
                     cut(other, node);
@@ -512,24 +509,24 @@ final class TestCluster implements AutoCloseable {
     }
 
     void slowNetwork(int node, int kilobits) throws IOException {
-        TestNode unused = did(Deed.SLOW_LINK, node);
+        TestNode unused = did(NodeEvent.SLOW_LINK, node);
         network.slow(node, kilobits);
     }
 
     void healNetwork() throws IOException {
-        for (int node = 0; node < MOST_NODES; node++) {
+        for (int node = 0; node < MAX_NODES; node++) {
             network.heal(node);
         }
     }
 
     /** Takes all the space that a node's disk has left. */
     void fill(int node) throws IOException {
-        did(Deed.FULL_DISK, node).fill();
+        did(NodeEvent.FULL_DISK, node).fill();
     }
 
     /** Has a rule of {@code cluster.btm} strike at a node; see {@link FaultSwitches}. */
     void turnOn(int node, String name, long value) throws IOException {
-        did(Deed.SWITCH, node).turnOn(name, value);
+        did(NodeEvent.SWITCH, node).turnOn(name, value);
     }
 
     /** Has a node be lost: nobody starts it before {@link #heal}. */
@@ -548,23 +545,23 @@ final class TestCluster implements AutoCloseable {
 
     /** The same, and until something more is so. */
     void heal(BooleanSupplier more) throws IOException, InterruptedException {
-        healAllBut(NOBODY);
+        healAllBut(NO_NODE);
         calm();
         awaitWhole(more);
-        if (spoilt != NOBODY && nodes.get(spoilt).hasRotted) {
+        if (spoilt != NO_NODE && nodes.get(spoilt).hasRotted) {
             // Old copies of a value have rotted too, and the node would meet them when another one is in trouble.
             kill(spoilt);
             wipe(spoilt);
             awaitWhole(more);
         }
-        if (spoilt != NOBODY) {
+        if (spoilt != NO_NODE) {
             // A node that joins anew leaves behind what it took alone before it knew that it had forgotten something.
             clients.plain().loseHandedOff(spoilt);
         }
         for (int node : members) {
             nodes.get(node).requireNoLoss();
         }
-        spoilt = NOBODY;
+        spoilt = NO_NODE;
         wasHelped = false;
     }
 
@@ -574,7 +571,7 @@ final class TestCluster implements AutoCloseable {
         if (clients != null) {
             clients.loseAnswers(false);
         }
-        for (int i = 0; i < MOST_NODES; i++) {
+        for (int i = 0; i < MAX_NODES; i++) {
             if (i != left) {
                 nodes.get(i).heal();
             }
@@ -600,7 +597,7 @@ final class TestCluster implements AutoCloseable {
                 kill(which);
                 wipe(which);
                 wasHelped = true;
-            } else if ((which == spoilt || spoilt == NOBODY && node.losses.get() > 0)
+            } else if ((which == spoilt || spoilt == NO_NODE && node.losses.get() > 0)
                     && node.isAlive()
                     && node.hasSaid("Restart it: then it joins")) {
                 kill(which);
@@ -646,7 +643,7 @@ final class TestCluster implements AutoCloseable {
      */
     int run(int which, String... arguments) throws IOException, InterruptedException {
         launch(which, List.of(arguments));
-        return nodes.get(which).process.join(PATIENCE);
+        return nodes.get(which).process.join(TIMEOUT);
     }
 
     private void launch(int which, List<String> arguments) throws IOException {
@@ -664,7 +661,9 @@ final class TestCluster implements AutoCloseable {
     private String invitation(int which) throws IOException {
         try (ClusterClient client = client(which)) {
             String replaces = nodes.get(which).replaces;
-            return replaces.isEmpty() || client.hasLeft(replaces) ? client.invite() : client.inviteInPlaceOf(replaces);
+            return replaces.isEmpty() || client.hasLeft(replaces)
+                    ? client.invite()
+                    : client.inviteReplacement(replaces);
         }
     }
 
@@ -685,13 +684,13 @@ final class TestCluster implements AutoCloseable {
 
     /** How the cluster calls a node. */
     String name(int node) {
-        return network.address(node) + ":" + Founding.PORT;
+        return network.address(node) + ":" + ClusterBootstrap.PORT;
     }
 
     /** What the processes have said since their start. */
     String output() {
         StringBuilder text = new StringBuilder();
-        for (int i = 0; i < MOST_NODES; i++) {
+        for (int i = 0; i < MAX_NODES; i++) {
             TestNode node = nodes.get(i);
             text.append("node ")
                     .append(i)

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A node of a {@link TestCluster}: its disk, and the process of its server if there was one. */
+/** A node of a {@link TestCluster}: its disk and its server process, if one was started. */
 final class TestNode {
     final Path directory;
     final @Nullable Volume volume;

@@ -1,8 +1,8 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.cluster.TestCluster.Deed;
+import io.stave.crash.cluster.TestCluster.NodeEvent;
 import io.stave.crash.support.ServerConnection.Request;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import java.io.IOException;
@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tokens that are made and deleted at the nodes of a {@link TestCluster}, running or not, as {@code stave token} does
- * it. When all is well again, each node takes those that were made, and none that was deleted.
+ * Creates and revokes tokens on running and stopped nodes of a {@link TestCluster}, as {@code stave token} does. Once
+ * the cluster is healed, every node must accept the created tokens and reject the revoked ones.
  */
 final class Tokens {
 
@@ -46,9 +46,9 @@ final class Tokens {
         int losses = at.losses.get();
         try {
             if (at.isMember()) {
-                String secret = new Access(at.data()).create(new Grant(name, Right.READ, null));
+                String secret = new AccessControl(at.data()).create(new Grant(name, Right.READ, null));
                 tokens.put(name, new Token(secret, true, at, losses));
-                cluster.did(Deed.TOKEN);
+                cluster.did(NodeEvent.TOKEN);
             }
         } catch (IOException e) {
             // The disk is full, and nobody has got the token.
@@ -66,9 +66,9 @@ final class Tokens {
         String name = good.get(which % good.size());
         int losses = at.losses.get();
         try {
-            if (at.isMember() && new Access(at.data()).delete(name)) {
+            if (at.isMember() && new AccessControl(at.data()).delete(name)) {
                 tokens.put(name, new Token(tokens.get(name).secret, false, at, losses));
-                cluster.did(Deed.TOKEN);
+                cluster.did(NodeEvent.TOKEN);
             }
         } catch (IOException e) {
             tokens.remove(name); // Nobody knows whether it is gone.

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A thread that reads and writes keys which all clients share, and says in its journal what it calls and what it is
- * answered. What that may be {@link Linearizability} judges afterwards.
+ * A workload thread that reads and writes keys shared by all clients and journals each call and result, for
+ * {@link Linearizability} to check afterwards.
  */
 final class Client implements Runnable {
 
@@ -24,7 +24,7 @@ final class Client implements Runnable {
     static final int KEYS = 12;
 
     private static final int BATCH_KEYS = 3;
-    private static final int LONGEST = 3_000;
+    private static final int MAX_VALUE_LENGTH = 3_000;
 
     private final Run run;
     private final Stave store;
@@ -143,6 +143,6 @@ final class Client implements Runnable {
     }
 
     private byte[] value(int key, long call) {
-        return Values.value(key, call, random.nextInt(Values.HEADER_LENGTH, LONGEST));
+        return Values.value(key, call, random.nextInt(Values.HEADER_LENGTH, MAX_VALUE_LENGTH));
     }
 }

@@ -19,14 +19,14 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Every command that reads, each in a process of its own, beside a process that writes, rolls, merges and unlinks, and
- * that is closed, killed and opened again. The commands see the store through a mount that is read-only, so that none
- * of them can write to it and be well. Runs in a {@link Namespace}.
+ * Runs every read-only command, each in its own process, while a writer process writes, rolls, merges and unlinks
+ * segments and is closed, killed and reopened. The commands see the store through a read-only mount, so any attempt to
+ * write fails. Runs in a {@link Namespace}.
  */
 public final class Commands {
 
-    private static final int SHORTEST_LIFE_MILLIS = 3_000;
-    private static final int LONGEST_LIFE_MILLIS = 15_000;
+    private static final int MIN_RUN_MILLIS = 3_000;
+    private static final int MAX_RUN_MILLIS = 15_000;
 
     /** What says that the one who was asked for is not there at the moment, which is no failure of the command. */
     private static final List<String> GONE = List.of(
@@ -104,7 +104,7 @@ public final class Commands {
             settings = settings.epoch(epoch, journals);
             try (Jvm writer = Jvm.start(Workload.class, List.of(), settings.toArguments())) {
                 long end = System.nanoTime()
-                        + TimeUnit.MILLISECONDS.toNanos(random.nextInt(SHORTEST_LIFE_MILLIS, LONGEST_LIFE_MILLIS));
+                        + TimeUnit.MILLISECONDS.toNanos(random.nextInt(MIN_RUN_MILLIS, MAX_RUN_MILLIS));
                 do {
                     command(next(commands, System.nanoTime() >= deadline));
                     seen.addAll(segments());
@@ -203,7 +203,7 @@ public final class Commands {
         try (Jvm command = Jvm.start(Main.class, List.of(), arguments)) {
             int exit = command.join(Duration.ofMinutes(10));
             String said = command.output();
-            boolean answered = key ? exit == 1 && said.contains("there is no key") : exit == 0;
+            boolean answered = key ? exit == 1 && said.contains("key not found") : exit == 0;
             boolean absent = perhaps && exit == 1 && GONE.stream().anyMatch(said::contains);
             if (!(answered || absent) || said.contains("this is a bug")) {
                 throw new AssertionError(arguments + " ended with " + exit + ":\n" + said);

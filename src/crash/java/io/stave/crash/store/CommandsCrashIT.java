@@ -1,6 +1,6 @@
 package io.stave.crash.store;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.crash.support.Namespace;
 import io.stave.crash.support.Scratch;
 import java.time.Duration;
@@ -9,18 +9,18 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The command line beside a live writer: no error that is the tool's own, and no write.
- * {@code -Dstave.crash.commandSeconds=600} makes it a campaign, {@code -Dstave.crash.seed=…} repeats the choices of
- * one, though not what they meet. Needs root and {@code util-linux}, and is skipped without.
+ * Tests that commands run against a live writer neither fail spuriously nor write.
+ * {@code -Dstave.crash.commandSeconds=600} runs a campaign. {@code -Dstave.crash.seed=…} repeats its random choices,
+ * but not its timing. Requires root and {@code util-linux}, and is skipped otherwise.
  */
 @Tag("proof")
 class CommandsCrashIT {
 
-    private final int seconds = Integer.getInteger("stave.crash.commandSeconds", Proof.of(3, 20, 600));
+    private final int seconds = Integer.getInteger("stave.crash.commandSeconds", TestDepth.of(3, 20, 600));
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
 
     @Test
-    void commandsThatReadFailNeverAndWriteNothingBesideAWriterThatMergesAndDies() throws Exception {
+    void readCommandsNeverFailOrWriteWithALiveWriter() throws Exception {
         Scratch scratch = Scratch.create("commands");
         try {
             Namespace.run(
@@ -29,7 +29,7 @@ class CommandsCrashIT {
                     List.of("mount"),
                     "" + seconds,
                     "" + seed,
-                    "" + Proof.of(5, 1, 1),
+                    "" + TestDepth.of(5, 1, 1),
                     "" + scratch.path());
         } catch (AssertionError e) {
             throw scratch.failed("Seed " + seed, e);

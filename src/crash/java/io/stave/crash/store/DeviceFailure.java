@@ -12,26 +12,25 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Has the kernel itself refuse a force while a workload writes in SYNC: the file system lies in an image on a tmpfs,
- * and the tmpfs is filled up behind its back, as a thin volume may be. The writes still fit into the page cache, and
- * the force that follows meets the error of the device. Runs in a {@link Namespace}; the journals lie on another file
- * system.
+ * Makes the kernel fail an fsync while a workload writes in SYNC mode. The file system is in an image on a tmpfs, which
+ * is then filled up, as can happen to a thinly provisioned volume. Writes still fit in the page cache, and the next
+ * fsync gets the device error. Runs in a {@link Namespace}; the journals are on another file system.
  *
- * <p>The loop device reports success for a request of which only a part found room. So that it tells the truth, its
- * requests are no longer than a page: {@link Volume#shortRequests}.
+ * <p>The loop device reports success for a request that was only partly written, so its requests are limited to one
+ * page: {@link Volume#shortRequests}.
  */
 public final class DeviceFailure {
 
     private static final long BACKING_BYTES = 256L << 20;
     private static final long VOLUME_BYTES = 512L << 20;
-    private static final int SHORTEST_RUN_MILLIS = 100;
-    private static final int LONGEST_RUN_MILLIS = 500;
+    private static final int MIN_RUN_MILLIS = 100;
+    private static final int MAX_RUN_MILLIS = 500;
 
     /** So long the threads go on with a store that has stopped: readers must not notice. */
     private static final int AFTERMATH_MILLIS = 200;
 
     /** What the store says, whichever errno the kernel chose: of a device without room Linux says ENOSPC, or EIO. */
-    private static final String FORCE = "force failed";
+    private static final String FORCE = "fsync failed";
 
     private DeviceFailure() {}
 
@@ -69,7 +68,7 @@ public final class DeviceFailure {
         for (int cycle = 1; cycle <= times; cycle++) {
             settings = settings.epoch(cycle, Files.createDirectory(journals.resolve("" + cycle)));
             Path filler = tmpfs.path().resolve("filler");
-            runAndFail(settings, filler, random.nextInt(SHORTEST_RUN_MILLIS, LONGEST_RUN_MILLIS));
+            runAndFail(settings, filler, random.nextInt(MIN_RUN_MILLIS, MAX_RUN_MILLIS));
             Files.delete(filler);
             volume.unmount();
             volume.mount();

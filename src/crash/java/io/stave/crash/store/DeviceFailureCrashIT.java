@@ -1,6 +1,6 @@
 package io.stave.crash.store;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.crash.support.Namespace;
 import io.stave.crash.support.Scratch;
 import java.time.Duration;
@@ -10,29 +10,29 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A force that the kernel refuses, on real file systems whose device has run out of room: the store stops, readers go
- * on, and what was acknowledged is there after the next mount (I1, I8). Needs root, {@code xfsprogs} and
- * {@code e2fsprogs}. {@code -Dstave.crash.failures=1000} makes it a campaign.
+ * Tests a failed fsync on real file systems whose device is out of space: the store stops writing, reads continue, and
+ * acknowledged writes are present after remounting (I1, I8). Requires root, {@code xfsprogs} and {@code e2fsprogs}.
+ * {@code -Dstave.crash.failures=1000} runs a campaign.
  */
 @Tag("proof")
 class DeviceFailureCrashIT {
 
-    private static final Duration PATIENCE_PER_FAILURE = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT_PER_FAILURE = Duration.ofMinutes(10);
 
-    private final int failures = Integer.getInteger("stave.crash.failures", Proof.of(1, 5, 200));
+    private final int failures = Integer.getInteger("stave.crash.failures", TestDepth.of(1, 5, 200));
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
 
     static List<String> fileSystems() {
-        return Proof.some(List.of("xfs", "ext4"), 2);
+        return TestDepth.some(List.of("xfs", "ext4"), 2);
     }
 
     @ParameterizedTest
     @MethodSource("fileSystems")
-    void everyAcknowledgedWriteSurvivesAForceThatTheKernelRefused(String fileSystem) throws Exception {
+    void everyAcknowledgedWriteSurvivesAFailedFsync(String fileSystem) throws Exception {
         Scratch scratch = Scratch.create("device-" + fileSystem);
         Namespace.run(
                 DeviceFailure.class,
-                PATIENCE_PER_FAILURE.multipliedBy(failures + 1L),
+                TIMEOUT_PER_FAILURE.multipliedBy(failures + 1L),
                 List.of("mount", "umount", "losetup", "mkfs." + fileSystem),
                 fileSystem,
                 String.valueOf(failures),

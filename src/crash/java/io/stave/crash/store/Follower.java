@@ -24,13 +24,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A child that only reads: opens a store beside its writers, refreshes it again and again, and looks at its keys on
- * several threads meanwhile. Writers come, merge, are killed and recover; nothing of that may be seen but values that
- * are whole, and none may go back.
+ * A read-only child process that opens a store in use by a writer, refreshes it repeatedly, and reads its keys on
+ * several threads. While writers start, merge, are killed and recover, it must see only intact values, and no key may
+ * go back to an older one.
  *
- * <p>Arguments: the store, the seed, how many writers there are, and how many keys of each to look at. {@code stop} on
- * the standard input, given when nobody writes any more, has it refresh once more and say {@link #HOLDS}; the end of
- * the input is its end.
+ * <p>Arguments: the store, the seed, the number of writers, and the number of keys to read per writer. The line
+ * {@code stop} on standard input, sent after writing has ended, makes it refresh once more and print {@link #HOLDS}. It
+ * exits at end of input.
  */
 public final class Follower {
 
@@ -42,7 +42,7 @@ public final class Follower {
 
     private static final int LOOKING = 2;
     private static final int HOT_KEYS = 24;
-    private static final int LONGEST_PAUSE_MILLIS = 20;
+    private static final int MAX_PAUSE_MILLIS = 20;
     private static final int ORPHAN = 3;
 
     private final Path path;
@@ -210,12 +210,12 @@ public final class Follower {
 
     private int anyKey(SplittableRandom random) {
         int range = random.nextInt(4) > 0 ? HOT_KEYS : keys;
-        return random.nextInt(writers) * Values.KEYS_APART + random.nextInt(range);
+        return random.nextInt(writers) * Values.KEY_STRIDE + random.nextInt(range);
     }
 
     /** Returns whether the end has come. */
     private boolean pause(SplittableRandom random) throws InterruptedException {
-        return end.await(random.nextInt(LONGEST_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
+        return end.await(random.nextInt(MAX_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
     }
 
     /** All keys with their versions and values, in one number. */
@@ -224,7 +224,7 @@ public final class Follower {
         long hash = 0;
         for (int writer = 0; writer < writers; writer++) {
             for (int i = 0; i < keys; i++) {
-                Entry entry = store.getEntry(Values.key(writer * Values.KEYS_APART + i));
+                Entry entry = store.getEntry(Values.key(writer * Values.KEY_STRIDE + i));
                 present += entry == null ? 0 : 1;
                 hash = 31 * hash + (entry == null ? 0 : entry.hashCode());
             }

@@ -27,27 +27,27 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills a small volume to its end, empties the store and fills it again, while somebody reads; once while another
- * program has taken every byte that was left. Before that another one takes them while the store counts on them. Runs
- * in a {@link Namespace}.
+ * Fills a small volume, empties the store and fills it again, with a concurrent reader. In one round another program
+ * has consumed all remaining space. Before that, one consumes space that the store is counting on. Runs in a
+ * {@link Namespace}.
  */
 public final class FullDisk {
 
     private static final int ROUNDS = 3;
 
     /** In this round another program takes what is left: the store is opened, emptied and filled again like that. */
-    private static final int CROWDED = 2;
+    private static final int EXTERNALLY_FILLED_ROUND = 2;
 
     /** So many writes are refused when another program takes the room by surprise. */
-    private static final int SURPRISES = 10;
+    private static final int UNEXPECTED_REJECTIONS = 10;
 
     /** One write in so many is forced: there is no crash here, and each force takes a while. */
-    private static final int FORCED = 16;
+    private static final int SYNC_ONE_IN = 16;
 
     /** The reader's, between two reads. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /**
      * If the background has not merged anything for so long, it is busy elsewhere, or there is nothing to be merged.
@@ -132,7 +132,7 @@ public final class FullDisk {
                 check(filled * 3 > first, "round " + round + ": room for " + filled + " keys, at first for " + first);
                 verify();
                 Files.deleteIfExists(others);
-                if (round == CROWDED) {
+                if (round == EXTERNALLY_FILLED_ROUND) {
                     Volume.crowd(others);
                 }
                 reopen();
@@ -205,7 +205,7 @@ public final class FullDisk {
     }
 
     private WriteOptions durability() {
-        return random.nextInt(FORCED) == 0
+        return random.nextInt(SYNC_ONE_IN) == 0
                 ? WriteOptions.defaults().durability(Durability.SYNC)
                 : WriteOptions.defaults();
     }
@@ -263,7 +263,7 @@ public final class FullDisk {
         check(put(nextKey), "a put into a new store is refused"); // from now on it thinks that it knows
         Volume.crowd(others);
         int refused = 0;
-        while (refused < SURPRISES) {
+        while (refused < UNEXPECTED_REJECTIONS) {
             refused += put(nextKey) ? 0 : 1;
         }
         verify();
@@ -311,7 +311,7 @@ public final class FullDisk {
                 check(deleted > 0, "a full disk keeps even the first delete from succeeding: " + e.getMessage());
                 refusedSince = refusedSince == 0 ? System.nanoTime() : refusedSince;
                 check(
-                        System.nanoTime() - refusedSince < PATIENCE_NANOS,
+                        System.nanoTime() - refusedSince < TIMEOUT_NANOS,
                         "after " + deleted + " deletes no merge makes room: " + e.getMessage() + "\n" + files()
                                 + store.stats());
                 merge();

@@ -1,6 +1,6 @@
 package io.stave.crash.store;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.crash.cluster.FullCluster;
 import io.stave.crash.support.Namespace;
 import io.stave.crash.support.Scratch;
@@ -13,19 +13,19 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A volume that really fills up, by the store or by others to the last byte: nothing acknowledged is lost, readers
- * live, the store can be opened, deletes go on, a merge frees, and writing works again (I8). Needs root, for ext4
- * {@code e2fsprogs}.
+ * Tests a real volume that the store or another program fills completely: no acknowledged write is lost, reads
+ * continue, the store opens, deletes work, a merge frees space, and writes resume (I8). Requires root, and
+ * {@code e2fsprogs} for ext4.
  */
 @Tag("proof")
 class FullDiskCrashIT {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
 
     static List<Arguments> volumes() {
-        return Proof.some(
+        return TestDepth.some(
                 List.of(
                         Arguments.of("tmpfs", "4194304", "16384", "manual", "4000"),
                         Arguments.of("tmpfs", "4194304", "16384", "automatic", "4000"),
@@ -45,7 +45,7 @@ class FullDiskCrashIT {
                 fileSystem.equals("tmpfs") ? List.of("mount", "umount") : List.of("mount", "umount", "mkfs.ext4");
         Namespace.run(
                 FullDisk.class,
-                PATIENCE,
+                TIMEOUT,
                 tools,
                 fileSystem,
                 bytes,
@@ -64,7 +64,7 @@ class FullDiskCrashIT {
         Scratch scratch = Scratch.create("full-cluster");
         Namespace.run(
                 FullCluster.class,
-                PATIENCE,
+                TIMEOUT,
                 List.of("mount", "umount"),
                 scratch.path().toString());
         scratch.delete();

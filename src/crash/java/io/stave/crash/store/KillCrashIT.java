@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.Proof;
 import io.stave.RecoveryReport;
+import io.stave.TestDepth;
 import io.stave.crash.check.History;
 import io.stave.crash.check.Verifier;
 import io.stave.crash.support.Jvm;
@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * SIGKILL at random moments, again and again over the same growing store: while eight threads write, others read and
- * take snapshots, and one merges, and while the store is being opened. {@code -Dstave.crash.kills=10000} makes it a
- * campaign, {@code -Dstave.crash.seed=…} repeats the choices of one, though not the scheduling of its threads.
+ * Repeatedly sends SIGKILL at random times to a process using the same growing store: while it opens, and while eight
+ * threads write, others read and take snapshots, and one merges. {@code -Dstave.crash.kills=10000} runs a campaign.
+ * {@code -Dstave.crash.seed=…} repeats its random choices, but not its thread scheduling.
  */
 @Tag("proof")
 class KillCrashIT {
@@ -32,10 +32,10 @@ class KillCrashIT {
     /** In one run of so many the longer values lie in files of their own; no factor of what else is counted off. */
     private static final int LARGE_VALUES_IN = 3;
 
-    private static final int SHORTEST_RUN_MILLIS = 50;
-    private static final int LONGEST_RUN_MILLIS = 600;
+    private static final int MIN_RUN_MILLIS = 50;
+    private static final int MAX_RUN_MILLIS = 600;
 
-    private final int kills = Integer.getInteger("stave.crash.kills", Proof.of(3, 60, 2_000));
+    private final int kills = Integer.getInteger("stave.crash.kills", TestDepth.of(3, 60, 2_000));
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
     private final SplittableRandom random = new SplittableRandom(seed);
 
@@ -52,7 +52,7 @@ class KillCrashIT {
 
     /** {@link Durability#OS} promises as much, as long as only the process dies. */
     @Test
-    void everyWriteHandedToTheOperatingSystemSurvivesSigkill() throws Exception {
+    void writesWithOsDurabilitySurviveSigkill() throws Exception {
         kill(Math.max(1, kills / 8), Durability.OS);
     }
 
@@ -95,7 +95,7 @@ class KillCrashIT {
                 child.await(Run.READY);
                 openMillis = (System.nanoTime() - opening) / 1_000_000;
                 child.await(Run.killableAfter(settings));
-                Thread.sleep(random.nextInt(SHORTEST_RUN_MILLIS, LONGEST_RUN_MILLIS));
+                Thread.sleep(random.nextInt(MIN_RUN_MILLIS, MAX_RUN_MILLIS));
             }
             assertEquals(Jvm.KILLED, child.kill(), () -> "ended by itself:\n" + child.output());
             killedInOpening += child.printed(Run.READY) ? 0 : 1;

@@ -10,10 +10,10 @@ import java.util.HexFormat;
 import java.util.function.LongConsumer;
 
 /**
- * A value that is longer than memory: any part of it can be made from its seed at any time.
+ * A value larger than memory, any part of which can be regenerated from its seed.
  *
- * @param seed decides its bytes
- * @param length in bytes
+ * @param seed determines the content
+ * @param length the length in bytes
  */
 record LargeValue(long seed, long length) {
 

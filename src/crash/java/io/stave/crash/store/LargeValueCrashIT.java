@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Options;
-import io.stave.crash.store.LargeValueWorkload.Deed;
+import io.stave.crash.store.LargeValueWorkload.Action;
 import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Scratch;
 import java.io.IOException;
@@ -20,9 +20,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Values longer than the memory of the processes that write and read them, which are killed half-way.
- * {@code -Dstave.crash.largeBytes=5368709120} makes it a campaign, {@code -Dstave.crash.seed=…} repeats the bytes and
- * the order of one.
+ * Tests values larger than the heap, in processes that are killed partway through.
+ * {@code -Dstave.crash.largeBytes=5368709120} runs a campaign. {@code -Dstave.crash.seed=…} repeats its content and
+ * order.
  */
 @Tag("long")
 class LargeValueCrashIT {
@@ -34,25 +34,25 @@ class LargeValueCrashIT {
     private static final long DEFAULT_BYTES = 96L << 20;
 
     /** A disk, a generator and a digest that together do less than this are broken. */
-    private static final long BYTES_A_SECOND = 8L << 20;
+    private static final long BYTES_PER_SECOND = 8L << 20;
 
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
 
     /** One byte more: the last chunk is a short one. */
     private final LargeValue value = new LargeValue(seed, Long.getLong("stave.crash.largeBytes", DEFAULT_BYTES) + 1);
 
-    private final Duration patience = Jvm.TIMEOUT.plusSeconds(value.length() / BYTES_A_SECOND);
+    private final Duration patience = Jvm.TIMEOUT.plusSeconds(value.length() / BYTES_PER_SECOND);
 
     @Test
-    void anUploadGoesOnAfterAKillWithTheChunksThatAreMissing() throws Exception {
+    void killedUploadResumesWithTheMissingChunks() throws Exception {
         withScratch("upload", scratch -> {
             Path store = scratch.resolve("store");
             int all = value.chunks(Options.defaults().blobChunkLength());
             TreeSet<Integer> acknowledged =
-                    chunks(killHalfWay(Deed.UPLOAD, store, value, LargeValueWorkload.SENT, all / 2));
+                    chunks(killHalfWay(Action.UPLOAD, store, value, LargeValueWorkload.SENT, all / 2));
             TreeSet<Integer> found;
             int sent;
-            try (Jvm child = start(Deed.RESUME, store, value)) {
+            try (Jvm child = start(Action.RESUME, store, value)) {
                 end(child);
                 found = chunks(child.lines(LargeValueWorkload.FOUND));
                 sent = chunks(child.lines(LargeValueWorkload.SENT)).size();
@@ -69,15 +69,15 @@ class LargeValueCrashIT {
     }
 
     @Test
-    void aPutThatIsKilledLeavesTheOldValueAndNoFile() throws Exception {
+    void killedPutKeepsTheOldValueAndLeavesNoFile() throws Exception {
         withScratch("put", scratch -> {
             Path store = scratch.resolve("store");
-            try (Jvm child = start(Deed.PUT, store, value)) {
+            try (Jvm child = start(Action.PUT, store, value)) {
                 end(child);
             }
             LargeValue other = new LargeValue(seed + 1, value.length());
             List<String> parts =
-                    killHalfWay(Deed.PUT, store, other, LargeValueWorkload.PART, LargeValueWorkload.PARTS / 2);
+                    killHalfWay(Action.PUT, store, other, LargeValueWorkload.PART, LargeValueWorkload.PARTS / 2);
             assertEquals(2, count(store, ".blob"), "the kill came too early or too late");
             read(store, value);
             assertEquals(1, count(store, ".blob"), "the file of the put that was killed is gone");
@@ -87,11 +87,11 @@ class LargeValueCrashIT {
     }
 
     /** What a test does in its directory. */
-    private interface Deeds {
+    private interface TestBody {
         void in(Path scratch) throws Exception;
     }
 
-    private void withScratch(String name, Deeds deeds) throws Exception {
+    private void withScratch(String name, TestBody deeds) throws Exception {
         Scratch scratch = Scratch.create(name);
         try {
             deeds.in(scratch.path());
@@ -101,12 +101,13 @@ class LargeValueCrashIT {
         scratch.delete();
     }
 
-    private static Jvm start(Deed deed, Path store, LargeValue value) throws IOException {
+    private static Jvm start(Action deed, Path store, LargeValue value) throws IOException {
         return Jvm.start(LargeValueWorkload.class, LITTLE_MEMORY, LargeValueWorkload.arguments(deed, store, value));
     }
 
     /** Kills a child when it has said a word so often; returns the lines that begin so. */
-    private List<String> killHalfWay(Deed deed, Path store, LargeValue value, String word, int times) throws Exception {
+    private List<String> killHalfWay(Action deed, Path store, LargeValue value, String word, int times)
+            throws Exception {
         try (Jvm child = start(deed, store, value)) {
             child.await(patience, () -> child.lines(word).size() >= times, times + " times " + word);
             assertEquals(Jvm.KILLED, child.kill(), () -> "ended by itself:\n" + child.output());
@@ -121,7 +122,7 @@ class LargeValueCrashIT {
 
     private void read(Path store, LargeValue expected) throws Exception {
         String digest = expected.digest();
-        try (Jvm child = start(Deed.READ, store, expected)) {
+        try (Jvm child = start(Action.READ, store, expected)) {
             end(child);
             assertEquals(List.of(LargeValueWorkload.STREAMED + ' ' + digest), child.lines(LargeValueWorkload.STREAMED));
             assertEquals(

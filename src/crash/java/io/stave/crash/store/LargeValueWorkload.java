@@ -17,7 +17,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 
-/** What a child does with one large value, in little memory. It says how far it has come, and is killed in between. */
+/**
+ * A child process with a small heap that operates on one large value. It reports its progress so that it can be killed
+ * partway through.
+ */
 final class LargeValueWorkload {
 
     /** A chunk of an upload was acknowledged: its index. */
@@ -52,14 +55,14 @@ final class LargeValueWorkload {
     }
 
     /** What a child is to do. */
-    enum Deed {
+    enum Action {
         UPLOAD,
         RESUME,
         PUT,
         READ
     }
 
-    static List<String> arguments(Deed deed, Path directory, LargeValue value) {
+    static List<String> arguments(Action deed, Path directory, LargeValue value) {
         return List.of(deed.name(), directory.toString(), "" + value.seed(), "" + value.length());
     }
 
@@ -70,7 +73,7 @@ final class LargeValueWorkload {
         try (Stave store = Stave.open(directory)) {
             Run.print(Run.READY, arguments[0]);
             LargeValueWorkload work = new LargeValueWorkload(store, value);
-            switch (Deed.valueOf(arguments[0])) {
+            switch (Action.valueOf(arguments[0])) {
                 case UPLOAD -> work.upload();
                 case RESUME -> work.resume();
                 case PUT -> work.put();

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Proof;
 import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StoreLockedException;
+import io.stave.TestDepth;
 import io.stave.cli.Main;
 import io.stave.crash.support.Jvm;
 import java.io.IOException;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Another process has written, and writes no more: whoever reads sees all that it was acknowledged. */
+/** Tests that a reader sees every acknowledged write of another process that has stopped writing. */
 @Tag("proof")
 @Timeout(600)
 class LastWriteTest {
@@ -36,7 +36,7 @@ class LastWriteTest {
     Path directory;
 
     static List<String> modes() {
-        return Proof.some(List.of("OS", "INTERVAL", "SYNC"), 3);
+        return TestDepth.some(List.of("OS", "INTERVAL", "SYNC"), 3);
     }
 
     private Jvm start(String mode, String end) throws IOException {
@@ -49,7 +49,7 @@ class LastWriteTest {
 
     @ParameterizedTest
     @MethodSource("modes")
-    void besideAnIdleWriter(String mode) throws Exception {
+    void readerSeesTheLastWriteOfAnIdleWriter(String mode) throws Exception {
         try (Jvm writer = start(mode, "idle")) {
             writer.await(Run.WARMED_UP);
             try (ReadOnlyStave reader = Stave.openReadOnly(store())) {
@@ -66,7 +66,7 @@ class LastWriteTest {
 
     @ParameterizedTest
     @MethodSource("modes")
-    void afterAKill(String mode) throws Exception {
+    void readerSeesTheLastWriteOfAKilledWriter(String mode) throws Exception {
         try (Jvm writer = start(mode, "die")) {
             assertEquals(Jvm.KILLED, writer.join(), writer::output);
         }
@@ -78,8 +78,8 @@ class LastWriteTest {
     /** Each in a process of its own. */
     @Tag("long")
     @Test
-    void commandsAfterAKill() throws Exception {
-        afterAKill("SYNC");
+    void commandsSeeTheLastWriteOfAKilledWriter() throws Exception {
+        readerSeesTheLastWriteOfAKilledWriter("SYNC");
         assertEquals(List.of("3"), run("get", store(), LastWriter.KEY));
         assertTrue(run("scan", store()).toString().contains(LastWriter.KEY));
         assertTrue(run("export", store()).toString().contains(LastWriter.KEY));

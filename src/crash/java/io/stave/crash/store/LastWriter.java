@@ -12,10 +12,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * A child that writes, and then writes no more: it idles until its input ends, or dies at once without closing the
- * store.
+ * A child process that writes, then either idles until end of input or dies immediately without closing the store.
  *
- * <p>Arguments: the store, {@code SYNC}, {@code INTERVAL} or {@code OS}, and {@code idle} or {@code die}.
+ * <p>Arguments: the store; {@code SYNC}, {@code INTERVAL} or {@code OS}; and {@code idle} or {@code die}.
  */
 final class LastWriter {
 

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Entry;
-import io.stave.Proof;
 import io.stave.Stave;
+import io.stave.TestDepth;
 import io.stave.crash.check.Call;
 import io.stave.crash.check.Journal;
 import io.stave.crash.check.Linearizability;
@@ -20,17 +20,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Clients that share a few keys, and SIGKILL again and again, over the same store: the whole history, across all
- * crashes, is linearizable. {@code -Dstave.crash.histories=1000} makes it a campaign.
+ * Repeatedly kills a process whose clients share a few keys of one store, and checks that the whole history is
+ * linearizable across all crashes. {@code -Dstave.crash.histories=1000} runs a campaign.
  */
 @Tag("proof")
 class LinearizabilityCrashIT {
 
     private static final int CLIENTS = 6;
-    private static final int SHORTEST_RUN_MILLIS = 50;
-    private static final int LONGEST_RUN_MILLIS = 500;
+    private static final int MIN_RUN_MILLIS = 50;
+    private static final int MAX_RUN_MILLIS = 500;
 
-    private final int kills = Integer.getInteger("stave.crash.histories", Proof.of(2, 20, 500));
+    private final int kills = Integer.getInteger("stave.crash.histories", TestDepth.of(2, 20, 500));
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
     private final SplittableRandom random = new SplittableRandom(seed);
 
@@ -60,7 +60,7 @@ class LinearizabilityCrashIT {
     private void runAndKill(Settings settings) throws Exception {
         try (Jvm child = Jvm.start(Workload.class, List.of(), settings.toArguments())) {
             child.await(Run.killableAfter(settings));
-            Thread.sleep(random.nextInt(SHORTEST_RUN_MILLIS, LONGEST_RUN_MILLIS));
+            Thread.sleep(random.nextInt(MIN_RUN_MILLIS, MAX_RUN_MILLIS));
             assertEquals(Jvm.KILLED, child.kill(), child::output);
             for (String word : List.of(Run.VIOLATION, Run.ERROR, Run.STOPPED)) {
                 assertFalse(child.printed(word), child::output);

@@ -1,6 +1,6 @@
 package io.stave.crash.store;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.crash.support.Namespace;
 import io.stave.crash.support.Scratch;
 import java.time.Duration;
@@ -10,20 +10,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Power cuts on real file systems while the store writes in SYNC: what was acknowledged, or seen by a reader, is there
- * after the next mount (I1, I2). Needs root, {@code xfsprogs} and {@code e2fsprogs}. {@code -Dstave.crash.cuts=1000}
- * makes it a campaign.
+ * Cuts power to real file systems while the store writes in SYNC mode. Every write that was acknowledged or read must
+ * be present after remounting (I1, I2). Requires root, {@code xfsprogs} and {@code e2fsprogs}.
+ * {@code -Dstave.crash.cuts=1000} runs a campaign.
  */
 @Tag("proof")
 class PowerCutCrashIT {
 
-    private static final Duration PATIENCE_PER_CUT = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT_PER_CUT = Duration.ofMinutes(10);
 
-    private final int cuts = Integer.getInteger("stave.crash.cuts", Proof.of(1, 15, 500));
+    private final int cuts = Integer.getInteger("stave.crash.cuts", TestDepth.of(1, 15, 500));
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
 
     static List<String> fileSystems() {
-        return Proof.some(List.of("ext4", "xfs"), 2);
+        return TestDepth.some(List.of("ext4", "xfs"), 2);
     }
 
     @ParameterizedTest
@@ -32,7 +32,7 @@ class PowerCutCrashIT {
         Scratch scratch = Scratch.create("power-" + fileSystem);
         Namespace.run(
                 PowerCuts.class,
-                PATIENCE_PER_CUT.multipliedBy(cuts + 1L),
+                TIMEOUT_PER_CUT.multipliedBy(cuts + 1L),
                 List.of("mount", "umount", "mkfs." + fileSystem, "xfs_io"),
                 fileSystem,
                 String.valueOf(cuts),

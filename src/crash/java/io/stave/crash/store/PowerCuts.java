@@ -14,19 +14,19 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Cuts the power of a file system while a workload writes to it in SYNC, mounts it again and verifies; so many times
- * over the same store. Runs in a {@link Namespace}. The journals lie on another file system, which loses nothing.
+ * Cuts power to a file system while a workload writes in SYNC mode, remounts it and verifies the store, a given number
+ * of times. Runs in a {@link Namespace}. The journals are on another, unaffected file system.
  */
 public final class PowerCuts {
 
     private static final long VOLUME_BYTES = 512L << 20;
-    private static final int SHORTEST_RUN_MILLIS = 50;
-    private static final int LONGEST_RUN_MILLIS = 500;
+    private static final int MIN_RUN_MILLIS = 50;
+    private static final int MAX_RUN_MILLIS = 500;
 
     /** So long the threads go on without a disk: time to see what was shown too early. */
     private static final int AFTERMATH_MILLIS = 30;
 
-    private static final String EIO = "force failed: Input/output error";
+    private static final String EIO = "fsync failed: Input/output error";
 
     /** In so many cuts one falls into a force for certain: that is where the threads spend their time. */
     private static final int MANY = 20;
@@ -112,7 +112,7 @@ public final class PowerCuts {
     private long runAndCut(Settings settings, Volume volume) throws Exception {
         try (Jvm child = Jvm.start(Workload.class, List.of(), settings.toArguments())) {
             child.await(Run.killableAfter(settings));
-            Thread.sleep(random.nextInt(SHORTEST_RUN_MILLIS, LONGEST_RUN_MILLIS));
+            Thread.sleep(random.nextInt(MIN_RUN_MILLIS, MAX_RUN_MILLIS));
             if (!child.lines(Run.ERROR).isEmpty() || child.printed(Run.STOPPED)) {
                 throw new AssertionError("Trouble before the cut:\n" + child.output());
             }

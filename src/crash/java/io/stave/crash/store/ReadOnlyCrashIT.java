@@ -3,9 +3,9 @@ package io.stave.crash.store;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Proof;
 import io.stave.RecoveryReport;
 import io.stave.Stave;
+import io.stave.TestDepth;
 import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Scratch;
 import java.util.List;
@@ -15,9 +15,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A process that reads beside a process that writes and merges, while the writer is closed and killed and opens again.
- * {@code -Dstave.crash.readerSeconds=600} makes it a campaign, {@code -Dstave.crash.seed=…} repeats the choices of one,
- * though not the scheduling of its threads.
+ * Tests a read-only process while a writer process writes, merges, and is closed, killed and reopened.
+ * {@code -Dstave.crash.readerSeconds=600} runs a campaign. {@code -Dstave.crash.seed=…} repeats its random choices, but
+ * not its thread scheduling.
  */
 @Tag("proof")
 class ReadOnlyCrashIT {
@@ -25,9 +25,9 @@ class ReadOnlyCrashIT {
     /** More keys than the workload ever uses. */
     private static final int KEYS = 4_000;
 
-    private static final int SHORTEST_LIFE_MILLIS = 300;
+    private static final int MIN_RUN_MILLIS = 300;
 
-    private final int seconds = Integer.getInteger("stave.crash.readerSeconds", Proof.of(2, 20, 600));
+    private final int seconds = Integer.getInteger("stave.crash.readerSeconds", TestDepth.of(2, 20, 600));
     private final int longestLifeMillis = Math.max(1_500, 1_000 * seconds / 5);
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
     private final SplittableRandom random = new SplittableRandom(seed);
@@ -36,7 +36,7 @@ class ReadOnlyCrashIT {
     private int closes;
 
     @Test
-    void readerFollowsAWriterThatMergesAndDiesAndRecovers() throws Exception {
+    void readerFollowsAWriterThroughMergesAndCrashes() throws Exception {
         Scratch scratch = Scratch.create("reader");
         Settings settings = Settings.of(scratch.resolve("store"), scratch.directory("journals-0"), seed);
         Stave.open(settings.store(), settings.options()).close();
@@ -74,7 +74,7 @@ class ReadOnlyCrashIT {
         try (Jvm writer = Jvm.start(Workload.class, List.of(), settings.toArguments())) {
             writer.await(Run.READY);
             long end = System.nanoTime()
-                    + TimeUnit.MILLISECONDS.toNanos(random.nextInt(SHORTEST_LIFE_MILLIS, longestLifeMillis));
+                    + TimeUnit.MILLISECONDS.toNanos(random.nextInt(MIN_RUN_MILLIS, longestLifeMillis));
             while (System.nanoTime() < end) {
                 TimeUnit.MILLISECONDS.sleep(50);
                 assertHealthy(reader);

@@ -13,9 +13,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One reading thread: no value may be broken, no key may go back, and what was seen once must never be taken back by a
- * crash (I2). It goes on when the store has stopped writing, and when its disk is gone, for that is when a value that
- * was shown too early is seen.
+ * A workload thread that reads. No value may be corrupt, no key may go back to an older value, and a crash must not
+ * undo anything that was read (I2). It keeps reading after the store stops writing and after the disk is cut off,
+ * because that is when a prematurely visible value shows up.
  */
 final class Reader implements Runnable {
 
@@ -63,7 +63,7 @@ final class Reader implements Runnable {
     private void lookAtFamily(int writer) {
         long batch = 0;
         for (int i = 0; i < Settings.BATCH_KEYS; i++) {
-            int key = writer * Values.KEYS_APART + Settings.BATCH_BASE + i;
+            int key = writer * Values.KEY_STRIDE + Settings.BATCH_BASE + i;
             long version = look(key);
             if (version == UNREAD) {
                 return;
@@ -121,6 +121,6 @@ final class Reader implements Runnable {
 
     private int anyKey() {
         int range = random.nextInt(4) > 0 ? HOT_KEYS : run.settings.keys();
-        return random.nextInt(run.settings.writers()) * Values.KEYS_APART + random.nextInt(range);
+        return random.nextInt(run.settings.writers()) * Values.KEY_STRIDE + random.nextInt(range);
     }
 }

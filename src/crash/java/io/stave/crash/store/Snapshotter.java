@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * A thread that takes snapshots and walks over each of them twice, while others write and merge: both walks must show
- * the same, each key once, nothing newer than the snapshot, and of each batch all or nothing. What it saw must never be
- * taken back by a crash (I2).
+ * A workload thread that takes snapshots and iterates over each twice while others write and merge. Both passes must be
+ * identical, with each key once, nothing newer than the snapshot, and no partial batch. A crash must not undo anything
+ * that it read (I2).
  */
 final class Snapshotter implements Runnable {
 
@@ -101,7 +101,7 @@ final class Snapshotter implements Runnable {
     /** Keys that are written together have versions that follow each other, or are all absent (I5). */
     private void checkFamilies(Snapshot snapshot, Map<Integer, Long> versions) {
         for (int writer = 0; writer < run.settings.writers(); writer++) {
-            int first = writer * Values.KEYS_APART + Settings.BATCH_BASE;
+            int first = writer * Values.KEY_STRIDE + Settings.BATCH_BASE;
             Long start = versions.get(first);
             for (int i = 1; i < Settings.BATCH_KEYS; i++) {
                 Long version = versions.get(first + i);

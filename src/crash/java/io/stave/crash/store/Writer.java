@@ -25,8 +25,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One writing thread. Its keys are its own, so it knows what each must hold, and it says in its journal what it is
- * about to do before it does it.
+ * A workload thread that writes. It owns its keys, so it knows their expected values, and it journals each write before
+ * issuing it.
  */
 final class Writer implements Runnable {
 
@@ -204,7 +204,7 @@ final class Writer implements Runnable {
         Map<Integer, Integer> lengths = new LinkedHashMap<>();
         int length = random.nextInt(40) == 0 ? 40_000 : random.nextInt(Values.HEADER_LENGTH, 500);
         for (int i = 0; i < Settings.BATCH_KEYS; i++) {
-            lengths.put(number * Values.KEYS_APART + Settings.BATCH_BASE + i, length);
+            lengths.put(number * Values.KEY_STRIDE + Settings.BATCH_BASE + i, length);
         }
         apply(new Batch(), lengths);
     }
@@ -330,7 +330,7 @@ final class Writer implements Runnable {
 
     private int anyKey() {
         int range = random.nextInt(2) == 0 ? HOT_KEYS : run.settings.keys();
-        return number * Values.KEYS_APART + random.nextInt(range);
+        return number * Values.KEY_STRIDE + random.nextInt(range);
     }
 
     /** Mostly short; now and then empty, longer than a segment, or too long to be copied into a group. */

@@ -3,10 +3,7 @@ package io.stave.crash.support;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * The errors of the pages that clients of a cluster may meet. Another one is a mistake of the server's, or of the
- * test's.
- */
+/** The documented errors that cluster clients may receive. Any other error is a bug in the server or the test. */
 public final class KnownErrors {
 
     public static final String UNKNOWN = "OUTCOME_UNKNOWN";

@@ -14,8 +14,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a test's main class in a JVM with a private mount namespace: what it mounts nobody else sees, and it is gone
- * with the JVM. Where that is not possible the test is skipped, and says why.
+ * Runs a test's main class in a JVM with a private mount namespace, so that its mounts are invisible to other processes
+ * and disappear with the JVM. If that is not possible, the test is skipped with the reason.
  */
 public final class Namespace {
 

@@ -7,8 +7,8 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * A directory for one test, below {@code target/crash} and so on a real disk; {@code /tmp} may be none. Deleted when
- * the test has passed, and kept as evidence when it has not.
+ * A scratch directory for one test. It is under {@code target/crash} so that it is on a real disk, which {@code /tmp}
+ * may not be. It is deleted if the test passes and kept for diagnosis if it fails.
  */
 public final class Scratch {
 

@@ -21,7 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A connection to a server over HTTP or the Redis protocol, which can be cut at any byte. */
+/** An HTTP or Redis connection to a server that can be cut at any byte. */
 public final class ServerConnection implements AutoCloseable {
 
     /** What is sent: a value and what stands around it. */

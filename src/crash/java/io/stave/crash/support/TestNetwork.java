@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A network for the nodes of a test: each has a network namespace with an address of its own, and a bridge joins them
- * with this process. Links can be cut in each direction.
+ * A virtual network for test nodes. Each node has its own network namespace and address, and a bridge connects them to
+ * this process. Links can be cut in either direction.
  *
- * <p>Has to be made in a {@link Namespace#MACHINE}: then nothing of it is seen outside, and it ends with this process.
- * Elsewhere the nodes have addresses of the loopback interface, and nothing can be cut.
+ * <p>Create it in a {@link Namespace#MACHINE}, so that it is invisible outside and disappears with this process.
+ * Elsewhere the nodes use loopback addresses and links cannot be cut.
  */
 public final class TestNetwork implements AutoCloseable {
 
@@ -21,7 +21,7 @@ public final class TestNetwork implements AutoCloseable {
     static final int CLIENTS = 200;
 
     private static final String NET = "10.77.0.";
-    private static final String NOBODY = "02:00:00:00:00:ff";
+    private static final String UNUSED_MAC_ADDRESS = "02:00:00:00:00:ff";
 
     /** Processes that do nothing but keep a network namespace. */
     private final List<Process> machines = new ArrayList<>();
@@ -96,7 +96,7 @@ public final class TestNetwork implements AutoCloseable {
 
     /** Loses what one node sends to another, without a word to either; the other direction stays. */
     public void cut(int from, int to) throws IOException {
-        run(enter(from), neighbour(to, NOBODY));
+        run(enter(from), neighbour(to, UNUSED_MAC_ADDRESS));
     }
 
     /** Has a node send no more than a slow line takes. */

@@ -10,17 +10,17 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A file system of its own, to be mounted, filled up and cut off: ext4 or xfs in an image file on a loop device, or a
- * tmpfs. Needs root.
+ * A dedicated file system that can be mounted, filled and cut off: ext4 or xfs in an image file on a loop device, or a
+ * tmpfs. Requires root.
  *
- * <p>Use it in a private mount namespace ({@link Namespace}): then nothing stays mounted however the JVM ends. The
- * kernel chooses the loop device and gives it back at the unmount.
+ * <p>Use it in a private mount namespace ({@link Namespace}), so that nothing stays mounted however the JVM exits. The
+ * kernel allocates the loop device and releases it on unmount.
  */
 public final class Volume implements Closeable {
 
     private static final int UNMOUNT_TRIES = 20;
-    private static final int MOST_AT_A_TIME = 1 << 20;
-    private static final int LEAST_AT_A_TIME = 512;
+    private static final int MAX_WRITE_BYTES = 1 << 20;
+    private static final int MIN_WRITE_BYTES = 512;
 
     private final Path mountPoint;
     private final List<String> mount;
@@ -104,7 +104,7 @@ public final class Volume implements Closeable {
     /** Does what another program may do: takes all the room there is, to the last byte, for a file. */
     public static void crowd(Path file) throws IOException {
         try (OutputStream out = Files.newOutputStream(file)) {
-            for (int bytes = MOST_AT_A_TIME; bytes >= LEAST_AT_A_TIME; ) {
+            for (int bytes = MAX_WRITE_BYTES; bytes >= MIN_WRITE_BYTES; ) {
                 try {
                     out.write(new byte[bytes]);
                 } catch (IOException e) {

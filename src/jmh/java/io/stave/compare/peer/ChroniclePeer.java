@@ -9,17 +9,15 @@ import net.openhft.chronicle.map.ChronicleMap;
 import net.openhft.chronicle.map.ChronicleMapBuilder;
 
 /**
- * Chronicle Map in a persisted file: a hash table in mapped memory. It never forces, so it takes no part where puts are
- * forced. A map that was not closed is recovered, as its page asks for; an empty file beside it tells that it was
- * closed. Settings after its tutorial (CM_Tutorial.adoc) and the Javadoc of ChronicleMapBuilder.
+ * Chronicle Map, a memory-mapped hash table, in a persisted file. It never fsyncs, so it is excluded from durable
+ * workloads. A map that was not closed is recovered as its documentation requires; an empty marker file records a clean
+ * close. Settings follow its tutorial (CM_Tutorial.adoc) and the Javadoc of ChronicleMapBuilder.
  */
 final class ChroniclePeer extends NamedPeer {
     private static final String CLOSED = "CLOSED";
 
-    /**
-     * At most so many keys, and so large a part of them, are inserted after the load: 5 % of the operations of YCSB D.
-     */
-    private static final long MOST_INSERTED = 110_000;
+    /** Absolute and relative limits on the keys inserted after the load, which are 5% of YCSB D's operations. */
+    private static final long MAX_INSERTED = 110_000;
 
     private static final long PART_INSERTED = 10;
 
@@ -42,8 +40,8 @@ final class ChroniclePeer extends NamedPeer {
     }
 
     @Override
-    public Promise promise(Mode mode) {
-        return mode == Mode.FORCED ? null : Promise.PROCESS_CRASH;
+    public DurabilityGuarantee promise(Mode mode) {
+        return mode == Mode.FORCED ? null : DurabilityGuarantee.PROCESS_CRASH;
     }
 
     @Override
@@ -68,7 +66,7 @@ final class ChroniclePeer extends NamedPeer {
         File file = directory.resolve("compare.map").toFile();
         ChronicleMapBuilder<byte[], byte[]> builder = ChronicleMapBuilder.of(byte[].class, byte[].class)
                 .name("compare")
-                .entries(settings.keys() + Math.min(settings.keys() / PART_INSERTED, MOST_INSERTED) + 1)
+                .entries(settings.keys() + Math.min(settings.keys() / PART_INSERTED, MAX_INSERTED) + 1)
                 .constantKeySizeBySample(new byte[settings.keyBytes()])
                 .constantValueSizeBySample(new byte[settings.valueBytes()])
                 .maxBloatFactor(2)
@@ -99,7 +97,7 @@ final class ChroniclePeer extends NamedPeer {
 
         @Override
         public void sync() {
-            throw new UnsupportedOperationException("Chronicle Map does not force");
+            throw new UnsupportedOperationException("Chronicle Map does not fsync");
         }
 
         @Override

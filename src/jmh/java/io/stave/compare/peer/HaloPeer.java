@@ -8,18 +8,18 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * HaloDB, in the fork that lives on (halodb-revive). Its classes need Java 22, so they are on the class path of the
- * child alone and are called through method handles, which are constants to the compiler: as fast as calls. Settings
- * after its README and its benchmarks (github.com/outr/HaloDB).
+ * HaloDB, in its maintained fork (halodb-revive). It needs Java 22, so it is only on the child's class path and is
+ * called through constant method handles, which are as fast as direct calls. Settings follow its README and benchmarks
+ * (github.com/outr/HaloDB).
  */
 final class HaloPeer extends NamedPeer {
-    private static final long LEAST_FILE = 256L << 20;
+    private static final long MIN_FILE_BYTES = 256L << 20;
     private static final long LARGEST_FILE = 1L << 30;
     private static final long FILES = 8;
     private static final double THRESHOLD = 0.5;
 
     HaloPeer() {
-        // Its jar says nothing about itself but in its name, which the arguments of a run keep.
+        // The version appears only in the jar's file name, which is recorded with the run's arguments.
         super("halodb", "HaloDB", "see the arguments of the run");
     }
 
@@ -64,7 +64,7 @@ final class HaloPeer extends NamedPeer {
 
     private static int fileBytes(Settings settings) {
         long data = settings.keys() * (settings.keyBytes() + settings.valueBytes());
-        return (int) Math.max(LEAST_FILE, Math.min(LARGEST_FILE, data / FILES));
+        return (int) Math.max(MIN_FILE_BYTES, Math.min(LARGEST_FILE, data / FILES));
     }
 
     private static void set(Object options, String name, Class<?> type, Object value)
@@ -72,7 +72,7 @@ final class HaloPeer extends NamedPeer {
         Api.OPTIONS.getMethod(name, type).invoke(options, value);
     }
 
-    /** What of HaloDB is called. */
+    /** Handles for the HaloDB methods in use. */
     private static final class Api {
         static final Class<?> STORE = type("HaloDB");
         static final Class<?> OPTIONS = type("HaloDBOptions");
@@ -101,7 +101,7 @@ final class HaloPeer extends NamedPeer {
                 MethodType erased = found.type().changeParameterType(0, Object.class);
                 return found.asType(signature.returnType() == STATS ? erased.changeReturnType(Object.class) : erased);
             } catch (ReflectiveOperationException e) {
-                throw new IllegalStateException("another HaloDB than this was written for", e);
+                throw new IllegalStateException("unsupported HaloDB version", e);
             }
         }
     }
@@ -138,10 +138,10 @@ final class HaloPeer extends NamedPeer {
 
         @Override
         public void sync() {
-            throw new UnsupportedOperationException("HaloDB forces each put, or none");
+            throw new UnsupportedOperationException("HaloDB syncs either every put or none");
         }
 
-        /** Compaction sleeps and wakes by itself; work is left while files are pending. */
+        /** Compaction runs on its own schedule, and has work left while files are pending. */
         @Override
         public Boolean merging() throws Exception {
             try {

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What the class path says of the libraries on it: their jars carry their versions in their names. */
+/** Finds library versions from the jar names on the class path. */
 final class Jars {
     private Jars() {}
 

@@ -4,11 +4,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * What the file system and memory allow, without any store: takes part in the works beside the peers, but cannot be
- * opened. The works have their own ways to measure it.
+ * A pseudo-peer for the limits of the file system and memory without any store. It cannot be opened; each workload
+ * measures it in its own way.
  */
 public final class LimitPeer extends NamedPeer {
-    /** How it is called. */
+    /** The peer's name. */
     public static final String NAME = "limit";
 
     LimitPeer() {

@@ -9,17 +9,16 @@ import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 
 /**
- * LMDB through lmdbjava, as lmdb.h, the Javadoc of lmdbjava and its benchmarks (github.com/lmdbjava/benchmarks) advise:
- * {@link #settings()}. Loads commit {@value Way#BATCH_RECORDS} puts a transaction; where a put is to be acknowledged by
- * itself, it is a transaction.
+ * LMDB through lmdbjava, configured as lmdb.h, the lmdbjava Javadoc and its benchmarks (github.com/lmdbjava/benchmarks)
+ * recommend; see {@link #settings()}. Loads commit {@value WriteMethod#BATCH_RECORDS} puts per transaction. An
+ * individually acknowledged put is its own transaction.
  *
- * <p>Two forms, because both are advised: through a map that can only be read, which protects the data from stray
- * writes, and through one that is written, which is faster. Only the first takes part where puts are forced: of the
- * second one, stores through a map would have to be forced, which is slow.
+ * <p>Both recommended variants are measured: a read-only map, which protects against stray writes, and a writable map,
+ * which is faster. Only the first runs durable workloads, because syncing writes made through a map is slow.
  */
 final class LmdbPeer extends NamedPeer {
     private static final int READERS = 1_024;
-    private static final long LEAST_MAP = 4L << 30;
+    private static final long MIN_MAP_BYTES = 4L << 30;
     private static final long PAGE = 4_096;
 
     private final boolean writeMap;
@@ -55,8 +54,8 @@ final class LmdbPeer extends NamedPeer {
     }
 
     @Override
-    public Promise promise(Mode mode) {
-        return mode == Mode.UNFORCED ? Promise.PROCESS_CRASH : writeMap ? null : Promise.FORCED;
+    public DurabilityGuarantee promise(Mode mode) {
+        return mode == Mode.UNFORCED ? DurabilityGuarantee.PROCESS_CRASH : writeMap ? null : DurabilityGuarantee.FORCED;
     }
 
     @Override
@@ -65,8 +64,8 @@ final class LmdbPeer extends NamedPeer {
     }
 
     @Override
-    public List<Way> ways() {
-        return List.of(Way.BATCH, Way.PUT);
+    public List<WriteMethod> ways() {
+        return List.of(WriteMethod.BATCH, WriteMethod.PUT);
     }
 
     @Override
@@ -88,7 +87,7 @@ final class LmdbPeer extends NamedPeer {
             flags.add(EnvFlags.MDB_NOSYNC);
         }
         Env<ByteBuffer> env = Env.create()
-                .setMapSize(Math.max(LEAST_MAP, 6 * settings.keys() * each))
+                .setMapSize(Math.max(MIN_MAP_BYTES, 6 * settings.keys() * each))
                 .setMaxDbs(1)
                 .setMaxReaders(READERS)
                 .open(directory.toFile(), flags.toArray(EnvFlags[]::new));

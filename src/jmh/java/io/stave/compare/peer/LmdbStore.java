@@ -13,7 +13,7 @@ import org.lmdbjava.KeyRange;
 import org.lmdbjava.PutFlags;
 import org.lmdbjava.Txn;
 
-/** An open LMDB. Each thread has its buffers, and a read transaction that it renews for each get. */
+/** An open LMDB. Each thread has its own buffers and a read transaction that it renews for each get. */
 final class LmdbStore implements Store {
     private final Env<ByteBuffer> env;
     private final Dbi<ByteBuffer> dbi;
@@ -26,7 +26,7 @@ final class LmdbStore implements Store {
         locals = ThreadLocal.withInitial(() -> new Local(settings.keyBytes(), settings.valueBytes()));
     }
 
-    /** What a thread works with. */
+    /** Per-thread state. */
     private final class Local {
         private final ByteBuffer key;
         private final ByteBuffer value;
@@ -111,13 +111,13 @@ final class LmdbStore implements Store {
     }
 
     @Override
-    public Bulk bulk(Way way, boolean ascending) {
-        return way == Way.BATCH
+    public Bulk bulk(WriteMethod way, boolean ascending) {
+        return way == WriteMethod.BATCH
                 ? new Transactions(ascending ? new PutFlags[] {PutFlags.MDB_APPEND} : new PutFlags[0])
                 : Store.super.bulk(way, ascending);
     }
 
-    /** Forces: otherwise a clean close would leave less behind than the peers do. */
+    /** Syncs, so that a clean close is as durable as that of the other peers. */
     @Override
     public void close() {
         readers.forEach(Txn::close);
@@ -141,7 +141,7 @@ final class LmdbStore implements Store {
             }
             Local local = locals.get();
             dbi.put(txn, local.key(key), local.value(value), flags);
-            if (++count == Way.BATCH_RECORDS) {
+            if (++count == WriteMethod.BATCH_RECORDS) {
                 finish();
             }
         }

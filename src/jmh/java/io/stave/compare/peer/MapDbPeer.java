@@ -8,15 +8,15 @@ import org.mapdb.HTreeMap;
 import org.mapdb.Serializer;
 
 /**
- * MapDB's hash map. Its fast store, for where puts are not forced, is mapped and has no log: it must be closed
- * properly, or it is damaged. Where puts are forced its write-ahead log is on and each put is committed. Settings after
- * its book (mapdb.org/book), chapters Performance and HTreeMap.
+ * MapDB's hash map. Non-durable workloads use its mapped store without a log, which is corrupted unless closed cleanly.
+ * Durable workloads enable its write-ahead log and commit each put. Settings follow the chapters Performance and
+ * HTreeMap of its manual (mapdb.org/book).
  */
 final class MapDbPeer extends NamedPeer {
     private static final long INCREMENT = 512L << 20;
     private static final int SEGMENTS = 8;
     private static final int NODE = 16;
-    private static final int LEAST_LEVELS = 4;
+    private static final int MIN_LEVELS = 4;
 
     MapDbPeer() {
         super("mapdb", "MapDB", Jars.version("mapdb"));
@@ -37,8 +37,8 @@ final class MapDbPeer extends NamedPeer {
     }
 
     @Override
-    public Promise promise(Mode mode) {
-        return mode == Mode.FORCED ? Promise.FORCED : Promise.NOTHING;
+    public DurabilityGuarantee promise(Mode mode) {
+        return mode == Mode.FORCED ? DurabilityGuarantee.FORCED : DurabilityGuarantee.NOTHING;
     }
 
     @Override
@@ -64,7 +64,7 @@ final class MapDbPeer extends NamedPeer {
     }
 
     private static int levels(long keys) {
-        int levels = LEAST_LEVELS;
+        int levels = MIN_LEVELS;
         while (SEGMENTS * Math.pow(NODE, levels) < keys) {
             levels++;
         }

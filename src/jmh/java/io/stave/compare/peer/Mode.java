@@ -1,6 +1,6 @@
 package io.stave.compare.peer;
 
-/** How a store is opened: whether every put is to be forced before it is acknowledged. */
+/** Whether a store fsyncs each put before acknowledging it. */
 public enum Mode {
     /** No put waits for the disk. */
     UNFORCED,

@@ -7,9 +7,9 @@ import org.h2.mvstore.MVStore;
 import org.h2.mvstore.type.ByteArrayDataType;
 
 /**
- * MVStore, the storage engine of H2. Where puts are not forced it commits in the background, once a second or when its
- * buffer is full, which is its default: what was not committed is lost with the process. Settings after its page
- * (h2database.com/html/mvstore.html) and the Javadoc of MVStore.Builder.
+ * MVStore, the storage engine of H2. In non-durable workloads it commits in the background by default, once per second
+ * or when its buffer is full, so a process crash loses uncommitted writes. Settings follow
+ * h2database.com/html/mvstore.html and the Javadoc of MVStore.Builder.
  */
 final class MvStorePeer extends NamedPeer {
     private static final int CACHE_MIB = 2_048;
@@ -33,8 +33,8 @@ final class MvStorePeer extends NamedPeer {
     }
 
     @Override
-    public Promise promise(Mode mode) {
-        return mode == Mode.FORCED ? Promise.FORCED : Promise.NOTHING;
+    public DurabilityGuarantee promise(Mode mode) {
+        return mode == Mode.FORCED ? DurabilityGuarantee.FORCED : DurabilityGuarantee.NOTHING;
     }
 
     @Override
@@ -58,7 +58,7 @@ final class MvStorePeer extends NamedPeer {
         return new Open(store, map, forced);
     }
 
-    /** It keeps what it is given, and gives out what it keeps: both are copied. */
+    /** MVStore retains the arrays passed in and returns its internal ones, so both are copied. */
     private record Open(MVStore store, MVMap<byte[], byte[]> map, boolean forced) implements Store {
         @Override
         public void put(byte[] key, byte[] value) {

@@ -1,6 +1,6 @@
 package io.stave.compare.peer;
 
-/** What every peer says in the same way: its name, its title and its version. */
+/** Base class that holds a peer's name, title and version. */
 abstract class NamedPeer implements Peer {
     private final String name;
     private final String title;

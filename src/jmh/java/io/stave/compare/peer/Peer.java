@@ -4,23 +4,23 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 
-/** One configuration of one store, and what it promises. */
+/** One configuration of a store under test, with its guarantees. */
 public interface Peer {
     /** Short and unique, for arguments and files. */
     String name();
 
-    /** For people. */
+    /** The display name. */
     String title();
 
-    /** Which release this is. */
+    /** The store's version. */
     String version();
 
-    /** Each setting that differs from the peer's defaults, with its reason and where its own documentation says so. */
+    /** Each non-default setting, with its reason and a reference to the peer's documentation. */
     List<String> settings();
 
-    /** What a put survives in a mode, or null if the peer cannot be opened so. */
-    default Promise promise(Mode mode) {
-        return mode == Mode.FORCED ? Promise.FORCED : Promise.PROCESS_CRASH;
+    /** The durability of a put in a mode, or null if the mode is unsupported. */
+    default DurabilityGuarantee promise(Mode mode) {
+        return mode == Mode.FORCED ? DurabilityGuarantee.FORCED : DurabilityGuarantee.PROCESS_CRASH;
     }
 
     /** Whether {@link Store#keys} gives keys in order. */
@@ -33,14 +33,14 @@ public interface Peer {
         return false;
     }
 
-    /** The form of get that copies nothing, or "none". For the record: what is compared are copies. */
+    /** The zero-copy variant of get, or "none". Informational only: the benchmarks use copying gets. */
     default String zeroCopyGet() {
         return "none";
     }
 
-    /** The ways of writing many records, the usual one first. */
-    default List<Way> ways() {
-        return List.of(Way.PUT);
+    /** The supported bulk write methods, the default first. */
+    default List<WriteMethod> ways() {
+        return List.of(WriteMethod.PUT);
     }
 
     /** What the JVM needs to run this peer. */
@@ -48,12 +48,12 @@ public interface Peer {
         return List.of();
     }
 
-    /** The greatest heap it is given, alike for all that do not cache on it. */
+    /** The maximum heap size, which is the same for all peers that do not cache on the heap. */
     default String heap() {
         return "512m";
     }
 
-    /** The names of the works it takes part in, if not in all. */
+    /** The names of the workloads that this peer is limited to; empty for all. */
     default Set<String> only() {
         return Set.of();
     }
@@ -63,13 +63,11 @@ public interface Peer {
         return 17;
     }
 
-    /**
-     * Patterns of the names of files that do nothing but speed up an open; what an open looks for first comes first.
-     */
+    /** Name patterns of the files that only speed up opening, in the order in which an open looks for them. */
     default List<String> shortcuts() {
         return List.of();
     }
 
-    /** Opens what is in the directory, or makes a new store there. The directory exists. */
+    /** Opens or creates a store in an existing directory. */
     Store open(Path directory, Settings settings) throws Exception;
 }

@@ -3,17 +3,17 @@ package io.stave.compare.peer;
 import java.util.List;
 import java.util.NoSuchElementException;
 
-/** All peers there are. */
+/** The registry of all peers. */
 public final class Peers {
     /** The peer that all others are compared with. */
     public static final String STAVE = "stave";
 
     private static final List<Peer> ALL = List.of(
             new StavePeer(false),
-            new RocksPeer(RocksPeer.Form.DEFAULT),
-            new RocksPeer(RocksPeer.Form.TUNED),
-            new RocksPeer(RocksPeer.Form.MMAP),
-            new RocksPeer(RocksPeer.Form.BLOB),
+            new RocksPeer(RocksPeer.Variant.DEFAULT),
+            new RocksPeer(RocksPeer.Variant.TUNED),
+            new RocksPeer(RocksPeer.Variant.MMAP),
+            new RocksPeer(RocksPeer.Variant.BLOB),
             new LmdbPeer(false),
             new LmdbPeer(true),
             new HaloPeer(),

@@ -12,18 +12,17 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 
 /**
- * RocksDB: with its defaults, tuned, tuned with mapped reads, and as BlobDB. Its log is written in every form, so that
- * an acknowledged put survives the process; checksums are verified whenever a block is read, which is its default.
+ * RocksDB in four variants: defaults, tuned, tuned with mmap reads, and BlobDB. All use the write-ahead log, so an
+ * acknowledged put survives a process crash, and all verify checksums on every block read, which is the default.
  *
- * <p>The settings of the tuned forms are those that its wiki (RocksDB Tuning Guide, Setup Options and Basic Tuning, WAL
- * Performance, BlobDB), its headers (options.h, cache.h) and its own functions (IncreaseParallelism,
- * OptimizeForPointLookup, OptimizeLevelStyleCompaction in options.cc) give for puts and gets of random keys on fast
- * disks; {@link #settings()} lists them with their reasons. Level 0 compaction starts, stalls, concurrent memtable
- * writes and all else stay as they are.
+ * <p>The tuned variants use the settings recommended for random puts and gets on fast disks by its wiki (RocksDB Tuning
+ * Guide, Setup Options and Basic Tuning, WAL Performance, BlobDB), its headers (options.h, cache.h) and its helper
+ * functions (IncreaseParallelism, OptimizeForPointLookup, OptimizeLevelStyleCompaction in options.cc).
+ * {@link #settings()} lists them with reasons. Level 0 compaction triggers, stalls, concurrent memtable writes and
+ * everything else keep their defaults.
  */
 final class RocksPeer extends NamedPeer {
-    /** The forms. */
-    enum Form {
+    enum Variant {
         DEFAULT("rocksdb", "RocksDB, defaults"),
         TUNED("rocksdb-tuned", "RocksDB, tuned"),
         MMAP("rocksdb-mmap", "RocksDB, tuned, mapped reads"),
@@ -32,7 +31,7 @@ final class RocksPeer extends NamedPeer {
         private final String name;
         private final String title;
 
-        Form(String name, String title) {
+        Variant(String name, String title) {
             this.name = name;
             this.title = title;
         }
@@ -44,12 +43,12 @@ final class RocksPeer extends NamedPeer {
     private static final double BLOOM_BITS = 10;
     private static final double MEMTABLE_BLOOM = 0.02;
     private static final double HASH_UTILIZATION = 0.75;
-    private static final long LEAST_BLOB = 64;
+    private static final long MIN_BLOB_BYTES = 64;
     private static final double BLOB_AGE_CUTOFF = 0.25;
 
-    private final Form form;
+    private final Variant form;
 
-    RocksPeer(Form form) {
+    RocksPeer(Variant form) {
         super(form.name, form.title, Jars.version("rocksdbjni"));
         this.form = form;
     }
@@ -63,7 +62,7 @@ final class RocksPeer extends NamedPeer {
     public List<String> settings() {
         List<String> settings = new ArrayList<>();
         settings.add("write-ahead log on, WriteOptions.sync only where puts are forced: equal promises");
-        if (form == Form.DEFAULT) {
+        if (form == Variant.DEFAULT) {
             return settings;
         }
         settings.addAll(List.of(
@@ -81,12 +80,12 @@ final class RocksPeer extends NamedPeer {
                 "recycle_log_file_num = 4 where puts are forced: fdatasync need not write the inode too once logs are used "
                         + "again (WAL Performance)",
                 "enable_pipelined_write stays off, its default: on two processors it gave no more"));
-        if (form == Form.MMAP) {
+        if (form == Variant.MMAP) {
             settings.add(
                     "allow_mmap_reads = true: blocks are read from the page cache without a copy, each verified every time; "
                             + "the block cache is then idle (options.h)");
         }
-        if (form == Form.BLOB) {
+        if (form == Variant.BLOB) {
             settings.add(
                     "enable_blob_files, min_blob_size = 64: every value of the works is a blob, which is what is tried here; "
                             + "the BlobDB page has larger ones than 100 B in mind");
@@ -109,8 +108,8 @@ final class RocksPeer extends NamedPeer {
     }
 
     @Override
-    public List<Way> ways() {
-        return List.of(Way.PUT, Way.BATCH);
+    public List<WriteMethod> ways() {
+        return List.of(WriteMethod.PUT, WriteMethod.BATCH);
     }
 
     @Override
@@ -120,18 +119,18 @@ final class RocksPeer extends NamedPeer {
         Options options = new Options().setCreateIfMissing(true);
         List<AutoCloseable> held = new ArrayList<>();
         held.add(options);
-        if (form != Form.DEFAULT) {
+        if (form != Variant.DEFAULT) {
             tune(options, held);
             if (forced) {
                 options.setRecycleLogFileNum(4);
             }
         }
-        if (form == Form.MMAP) {
+        if (form == Variant.MMAP) {
             options.setAllowMmapReads(true);
         }
-        if (form == Form.BLOB) {
+        if (form == Variant.BLOB) {
             options.setEnableBlobFiles(true)
-                    .setMinBlobSize(LEAST_BLOB)
+                    .setMinBlobSize(MIN_BLOB_BYTES)
                     .setEnableBlobGarbageCollection(true)
                     .setBlobGarbageCollectionAgeCutoff(BLOB_AGE_CUTOFF)
                     .setBlobGarbageCollectionForceThreshold(2 * BLOB_AGE_CUTOFF);
@@ -140,7 +139,7 @@ final class RocksPeer extends NamedPeer {
     }
 
     private static void tune(Options options, List<AutoCloseable> held) {
-        // 0 and -1: the size of entries and the number of shards are left to it, as its header recommends.
+        // 0 and -1 let it choose the entry size and shard count, as its header recommends.
         HyperClockCache cache = new HyperClockCache(CACHE, 0, -1, false);
         BloomFilter bloom = new BloomFilter(BLOOM_BITS);
         held.add(cache);

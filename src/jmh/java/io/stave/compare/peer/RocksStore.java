@@ -11,7 +11,7 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
-/** An open RocksDB, of any form. */
+/** An open RocksDB of any variant. */
 final class RocksStore implements Store {
     private final RocksDB rocks;
     private final List<AutoCloseable> held;
@@ -58,11 +58,11 @@ final class RocksStore implements Store {
     }
 
     @Override
-    public Bulk bulk(Way way, boolean ascending) {
-        return way == Way.BATCH ? new Batches() : Store.super.bulk(way, ascending);
+    public Bulk bulk(WriteMethod way, boolean ascending) {
+        return way == WriteMethod.BATCH ? new Batches() : Store.super.bulk(way, ascending);
     }
 
-    /** Flushes count: until a memtable is written out the compaction of what it holds has not begun. */
+    /** Includes flushes, because a memtable's data cannot be compacted until it is flushed. */
     @Override
     public Boolean merging() throws RocksDBException {
         return rocks.getLongProperty("rocksdb.num-running-compactions") > 0
@@ -99,7 +99,7 @@ final class RocksStore implements Store {
         @Override
         public void put(byte[] key, byte[] value) throws RocksDBException {
             batch.put(key, value);
-            if (batch.count() == Way.BATCH_RECORDS) {
+            if (batch.count() == WriteMethod.BATCH_RECORDS) {
                 apply();
             }
         }

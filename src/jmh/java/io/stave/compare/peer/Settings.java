@@ -1,12 +1,12 @@
 package io.stave.compare.peer;
 
 /**
- * What a peer may know when it is opened.
+ * The parameters that a peer is opened with.
  *
- * @param mode whether puts are to be forced
- * @param keys how many keys there will be; some peers have to be told
- * @param keyBytes length of every key
- * @param valueBytes length of every value
- * @param crashed whether the last process that had it open was killed
+ * @param mode whether puts are fsynced
+ * @param keys the expected key count, which some peers need in advance
+ * @param keyBytes the length of every key
+ * @param valueBytes the length of every value
+ * @param crashed whether the last process to open the store was killed
  */
 public record Settings(Mode mode, long keys, int keyBytes, int valueBytes, boolean crashed) {}

@@ -16,11 +16,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * Stave with its defaults, but for the durability where the work asks for none: {@code Durability.OS}, because the
- * peers beside it do not force then either.
+ * Stave with default options, except that non-durable workloads use {@code Durability.OS}, since the other peers do not
+ * fsync there either.
  *
- * <p>The paced form limits merges to {@value #PACE} bytes a second: it shows that the limit works, and what it is good
- * for.
+ * <p>The paced variant limits merges to {@value #PACE} bytes per second, to show that the limit works and what it
+ * gains.
  */
 final class StavePeer extends NamedPeer {
     static final long PACE = 32L << 20;
@@ -62,8 +62,8 @@ final class StavePeer extends NamedPeer {
     }
 
     @Override
-    public List<Way> ways() {
-        return paced ? List.of(Way.PUT) : List.of(Way.PUT, Way.BATCH, Way.ASYNC);
+    public List<WriteMethod> ways() {
+        return paced ? List.of(WriteMethod.PUT) : List.of(WriteMethod.PUT, WriteMethod.BATCH, WriteMethod.ASYNC);
     }
 
     @Override
@@ -71,7 +71,7 @@ final class StavePeer extends NamedPeer {
         return List.of("*.hint");
     }
 
-    /** The limit shows where merges run. */
+    /** The limit matters only in workloads that merge. */
     @Override
     public Set<String> only() {
         return paced ? Set.of("load", "overwrite", "merge") : Set.of();
@@ -131,7 +131,7 @@ final class StavePeer extends NamedPeer {
         }
 
         @Override
-        public Bulk bulk(Way way, boolean ascending) {
+        public Bulk bulk(WriteMethod way, boolean ascending) {
             return switch (way) {
                 case PUT -> Store.super.bulk(way, ascending);
                 case BATCH -> new Batches(stave);
@@ -177,7 +177,7 @@ final class StavePeer extends NamedPeer {
         @Override
         public void put(byte[] key, byte[] value) {
             batch.put(key, value);
-            if (batch.count() == Way.BATCH_RECORDS) {
+            if (batch.count() == WriteMethod.BATCH_RECORDS) {
                 finish();
             }
         }
@@ -192,8 +192,8 @@ final class StavePeer extends NamedPeer {
     }
 
     /**
-     * Puts that are not waited for. Every future is looked at, in the order of the puts: a window of {@value #WINDOW}
-     * is looked through when it is full. How much waits in the store at a time is its own affair.
+     * Asynchronous puts. Every future is checked in order, each time a window of {@value #WINDOW} fills up. The store
+     * decides how many writes are in flight.
      */
     private static final class Asynchronous implements Store.Bulk {
         private static final int WINDOW = 1 << 16;

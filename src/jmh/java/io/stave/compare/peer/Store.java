@@ -6,11 +6,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * An open peer. Any number of threads may call it. Arrays passed in remain the caller's, who will change them: a peer
- * that keeps references copies them first.
+ * An open peer. Thread-safe. The caller reuses the arrays that it passes in, so a peer that retains them must copy
+ * them.
  */
 public interface Store extends AutoCloseable {
-    /** Writes of many records. Used by one thread. */
+    /** A bulk writer, used by one thread. */
     interface Bulk {
         /** Writes a record, now or later. */
         void put(byte[] key, byte[] value) throws Exception;
@@ -19,16 +19,16 @@ public interface Store extends AutoCloseable {
         void finish() throws Exception;
     }
 
-    /** Returns when the put is acknowledged with what the peer promises in the mode it was opened in. */
+    /** Returns when the put is acknowledged with the durability of the mode that the store was opened in. */
     void put(byte[] key, byte[] value) throws Exception;
 
-    /** The value, in an array of its own, or null. */
+    /** Returns a copy of the value, or null. */
     byte[] get(byte[] key) throws Exception;
 
     /**
-     * Shows keys in the order of their unsigned bytes, each in an array of its own. Only if {@link Peer#isOrdered()}.
+     * Visits copies of the keys in unsigned byte order. Supported only if {@link Peer#isOrdered()}.
      *
-     * @return how many there were
+     * @return the number of keys visited
      */
     default long keys(byte[] from, long most, Consumer<byte[]> keys) throws Exception {
         throw new UnsupportedOperationException();
@@ -41,13 +41,12 @@ public interface Store extends AutoCloseable {
     void sync() throws Exception;
 
     /**
-     * Many writes in one of the ways that {@link Peer#ways()} names.
+     * Starts a bulk write with one of the methods in {@link Peer#ways()}.
      *
-     * @param ascending whether each key is greater than all before and than all that are there, which some peers want
-     *     to be told
+     * @param ascending whether each key is greater than all earlier and existing keys, which some peers can exploit
      */
-    default Bulk bulk(Way way, boolean ascending) {
-        if (way != Way.PUT) {
+    default Bulk bulk(WriteMethod way, boolean ascending) {
+        if (way != WriteMethod.PUT) {
             throw new IllegalArgumentException("has no " + way);
         }
         return new Bulk() {
@@ -61,17 +60,17 @@ public interface Store extends AutoCloseable {
         };
     }
 
-    /** A put that is acknowledged by its future. Only if {@link Peer#ways()} has {@link Way#ASYNC}. */
+    /** A put that is acknowledged by its future. Only if {@link Peer#ways()} has {@link WriteMethod#ASYNC}. */
     default CompletionStage<?> putAsync(byte[] key, byte[] value) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 
-    /** Whether a merge or compaction runs just now, or null if the peer does not tell. */
+    /** Whether a merge or compaction is running, or null if the peer does not report it. */
     default Boolean merging() throws Exception {
         return null;
     }
 
-    /** Waits until merging or compaction has caught up, as far as the peer tells. */
+    /** Waits until merging or compaction has caught up, if the peer reports it. */
     default void settle() throws Exception {
         while (Boolean.TRUE.equals(merging())) {
             Thread.onSpinWait();
@@ -79,7 +78,7 @@ public interface Store extends AutoCloseable {
         }
     }
 
-    /** Figures of the peer's own, for the record. */
+    /** The peer's own statistics, for information. */
     default Map<String, Double> figures() throws Exception {
         return Map.of();
     }

@@ -14,8 +14,9 @@ import jetbrains.exodus.env.StoreConfig;
 import jetbrains.exodus.env.Transaction;
 
 /**
- * Xodus environments: log-structured search trees. Loads put {@value Way#BATCH_RECORDS} records in a transaction, all
- * else one. Settings after the Javadoc of its EnvironmentConfig, StoreConfig, Environment and Store.
+ * Xodus environments, which are log-structured search trees. Loads put {@value WriteMethod#BATCH_RECORDS} records per
+ * transaction, other workloads one. Settings follow the Javadoc of its EnvironmentConfig, StoreConfig, Environment and
+ * Store.
  */
 final class XodusPeer extends NamedPeer {
     XodusPeer() {
@@ -36,8 +37,8 @@ final class XodusPeer extends NamedPeer {
     }
 
     @Override
-    public List<Way> ways() {
-        return List.of(Way.BATCH, Way.PUT);
+    public List<WriteMethod> ways() {
+        return List.of(WriteMethod.BATCH, WriteMethod.PUT);
     }
 
     @Override
@@ -87,8 +88,8 @@ final class XodusPeer extends NamedPeer {
         }
 
         @Override
-        public Bulk bulk(Way way, boolean ascending) {
-            return way == Way.BATCH
+        public Bulk bulk(WriteMethod way, boolean ascending) {
+            return way == WriteMethod.BATCH
                     ? new Transactions(ascending)
                     : io.stave.compare.peer.Store.super.bulk(way, ascending);
         }
@@ -119,7 +120,7 @@ final class XodusPeer extends NamedPeer {
                 } else {
                     store.put(txn, k, v);
                 }
-                if (++count == Way.BATCH_RECORDS) {
+                if (++count == WriteMethod.BATCH_RECORDS) {
                     finish();
                 }
             }

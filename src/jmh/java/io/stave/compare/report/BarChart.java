@@ -5,13 +5,13 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What a chart shows: bars side by side in panels that share their labels.
+ * The data of a bar chart, in panels that share their labels.
  *
- * @param title above all
+ * @param title the heading
  * @param subtitle what the bars measure
  * @param moreIsBetter whether the longest bar comes first
- * @param labels how values are written beside the bars
- * @param panels by their names: bars by their labels, the same labels in all as far as they have them
+ * @param labels the format of the values next to the bars
+ * @param panels the bars by panel name and label; panels use the same labels where they have them
  */
 record BarChart(
         String title,
@@ -20,7 +20,7 @@ record BarChart(
         java.util.function.DoubleFunction<String> labels,
         Map<String, Map<Bar, Spread>> panels) {
 
-    /** A bar: whose it is, which chooses its colour, and what is written beside it. */
+    /** A bar's peer, which determines its color, and its label. */
     record Bar(String peer, String label) {}
 
     BarChart {

@@ -20,7 +20,7 @@ import org.jfree.chart.renderer.category.CategoryItemRendererState;
 import org.jfree.chart.renderer.category.StandardBarPainter;
 import org.jfree.data.category.CategoryDataset;
 
-/** A bar for the median, coloured by whose it is, a line from the least to the greatest, and the median in writing. */
+/** Draws a bar for the median in the peer's color, a line from minimum to maximum, and the median as text. */
 final class BarDrawing extends BarRenderer {
     private static final long serialVersionUID = 1;
     private static final Color STAVE = new Color(0x0E, 0x7C, 0x66);

@@ -5,12 +5,12 @@ import io.stave.compare.result.Cells;
 import io.stave.compare.result.Cells.Row;
 import io.stave.compare.result.Measurement.Cell;
 import io.stave.compare.result.Spread;
-import io.stave.compare.work.Work;
+import io.stave.compare.work.Workload;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Makes charts of what was measured: for each work one, with a panel for each length of values. */
+/** Builds one chart per workload, with a panel for each value length. */
 final class Charts {
     private final Cells cells;
     private final Tables tables;
@@ -20,10 +20,10 @@ final class Charts {
         this.tables = tables;
     }
 
-    /** The figure that the work is judged by. */
-    BarChart of(Work work, List<Cell> group) {
+    /** The workload's main metric. */
+    BarChart of(Workload work, List<Cell> group) {
         Measure measure = Measure.of(work.name());
-        String better = measure.moreIsBetter() ? "more is better" : "less is better";
+        String better = measure.moreIsBetter() ? "higher is better" : "lower is better";
         Map<String, Map<Bar, Spread>> panels = new LinkedHashMap<>();
         for (Cell cell : group) {
             Map<Bar, Spread> panel = new LinkedHashMap<>();

@@ -2,7 +2,7 @@ package io.stave.compare.report;
 
 import io.stave.compare.peer.LimitPeer;
 import io.stave.compare.peer.Peers;
-import io.stave.compare.peer.Way;
+import io.stave.compare.peer.WriteMethod;
 import io.stave.compare.result.Cells;
 import io.stave.compare.result.Cells.Row;
 import io.stave.compare.result.Measurement.Cell;
@@ -11,11 +11,11 @@ import java.util.Optional;
 import java.util.function.DoubleFunction;
 
 /**
- * A column of a table: one figure of one work, for each store.
+ * A table column: one metric of one workload, for each store.
  *
- * @param title its heading
- * @param work the name of the work
- * @param content the text for a store; empty if it has no figure
+ * @param title the heading
+ * @param work the workload's name
+ * @param content the text for a store; empty if it has no result
  */
 record Column(String title, String work, Content content) {
     /** Writes one cell of the table. */
@@ -23,7 +23,7 @@ record Column(String title, String work, Content content) {
         Optional<String> text(Cells cells, Cell cell, String peer);
     }
 
-    /** The main figure of a work, each store writing in its fastest way, with the ratio to Stave. */
+    /** A workload's main metric, using each store's fastest write method, with the ratio to Stave. */
     static Column main(String title, String work) {
         Measure measure = Measure.of(work);
         return new Column(title, work, (cells, cell, peer) -> measure.best(cells, cell, peer)
@@ -44,15 +44,15 @@ record Column(String title, String work, Content content) {
         });
     }
 
-    /** The main figure in one way of writing. */
-    static Column way(String title, String work, Way way) {
+    /** The main metric for one write method. */
+    static Column way(String title, String work, WriteMethod way) {
         Measure measure = Measure.of(work);
         return new Column(
                 title, work, (cells, cell, peer) -> cells.spread(cell, new Row(peer, way.name()), measure.figure())
                         .map(spread -> measure.text(spread.median())));
     }
 
-    /** Another figure, taken where the store writes in its fastest way. */
+    /** A secondary metric, for the store's fastest write method. */
     static Column other(String title, String work, String figure, DoubleFunction<String> text) {
         return new Column(title, work, (cells, cell, peer) -> Measure.of(work)
                 .best(cells, cell, peer)
@@ -60,7 +60,7 @@ record Column(String title, String work, Content content) {
                 .map(spread -> text.apply(spread.median())));
     }
 
-    /** A figure as a multiple of a second one. */
+    /** One metric as a multiple of another. */
     static Column multiple(String title, String work, String figure, String of) {
         return new Column(title, work, (cells, cell, peer) -> Measure.of(work)
                 .best(cells, cell, peer)
@@ -77,7 +77,7 @@ record Column(String title, String work, Content content) {
                 .flatMap(low -> high.content.text(cells, cell, peer).map(top -> low + " / " + top)));
     }
 
-    /** How many times as fast as a store Stave is; empty for Stave itself. */
+    /** Stave's speedup over a store; empty for Stave itself. */
     private static Optional<Spread> ratio(Cells cells, Cell cell, String peer) {
         Measure measure = Measure.of(cell.work());
         Optional<Row> stave = measure.best(cells, cell, Peers.STAVE);

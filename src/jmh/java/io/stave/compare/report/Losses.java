@@ -7,8 +7,8 @@ import io.stave.compare.result.Cells.Row;
 import io.stave.compare.result.Measurement.Cell;
 import io.stave.compare.result.Run;
 import io.stave.compare.result.Spread;
-import io.stave.compare.work.Work;
-import io.stave.compare.work.Works;
+import io.stave.compare.work.Workload;
+import io.stave.compare.work.Workloads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,17 +16,17 @@ import java.util.Optional;
 import java.util.function.DoubleFunction;
 import java.util.stream.Collectors;
 
-/** The table of everything that another store does better than Stave, each in its fastest way of writing. */
+/** The table of all results in which another store beats Stave, using each store's fastest write method. */
 final class Losses {
-    /** Less than this is within the spread of one store. */
+    /** Smaller differences are within the run-to-run variation. */
     private static final double CLEARLY = 1.1;
 
-    /** What a store needs rather than how fast it is; less is better. */
+    /** A resource cost, as opposed to a speed; lower is better. */
     private record Cost(String title, String work, String figure, DoubleFunction<String> text) {}
 
     private static final List<Cost> COSTS = List.of(
             new Cost("Disk after a load", "load", "diskBytes", Text::bytes),
-            new Cost("Disk at its fullest while overwriting", "overwrite", "diskPeakBytes", Text::bytes),
+            new Cost("Peak disk usage while overwriting", "overwrite", "diskPeakBytes", Text::bytes),
             new Cost("Bytes written per byte overwritten", "overwrite", "writeAmplification", Text::digits),
             new Cost("Put during a merge, 99th percentile", "merge", "mergingPutP99Micros", Text::micros));
 
@@ -41,9 +41,9 @@ final class Losses {
         this.tables = tables;
     }
 
-    /** Writes the table, or says that there is nothing to write. */
+    /** Writes the table, or a note that it is empty. */
     void write(StringBuilder page) {
-        for (Work work : Works.all()) {
+        for (Workload work : Workloads.all()) {
             Measure measure = Measure.of(work.name());
             compare(work.title(), work.name(), measure.figure(), measure.moreIsBetter(), measure::text);
         }

@@ -4,18 +4,18 @@ import io.stave.compare.result.Cells;
 import io.stave.compare.result.Cells.Row;
 import io.stave.compare.result.Measurement.Cell;
 import io.stave.compare.result.Spread;
-import io.stave.compare.work.Figures;
+import io.stave.compare.work.Results;
 import java.util.Optional;
 
 /**
- * The figure that a work is judged by.
+ * The main metric of a workload.
  *
- * @param figure its name
- * @param unit what it counts
- * @param moreIsBetter whether the larger one wins
+ * @param figure the metric's name
+ * @param unit its unit
+ * @param moreIsBetter whether higher is better
  */
 record Measure(String figure, String unit, boolean moreIsBetter) {
-    private static final Measure RATE = new Measure(Figures.RATE, "operations a second", true);
+    private static final Measure RATE = new Measure(Results.RATE, "operations per second", true);
     private static final Measure OPEN = new Measure("openSeconds", "seconds", false);
 
     static Measure of(String work) {
@@ -38,7 +38,7 @@ record Measure(String figure, String unit, boolean moreIsBetter) {
                 });
     }
 
-    /** As tables and charts show it. */
+    /** Formats a value for tables and charts. */
     String text(double value) {
         return moreIsBetter ? Text.rate(value) : Text.seconds(value);
     }

@@ -5,33 +5,33 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** What the pages say beside figures. */
+/** The explanatory text of the report. */
 final class PageText {
     private static final List<String> REASONS = List.of(
-            "**Opening.** LMDB and Chronicle Map map their index and page it in while they are read, however "
-                    + "many keys there are. Stave reads and verifies its whole keydir before the first get, and after a"
-                    + " crash the hints and every segment that is not sealed.",
+            "**Opening.** LMDB and Chronicle Map map their index and page it in on demand, regardless of "
+                    + "the key count. Stave reads and verifies its whole keydir before the first get, and after a"
+                    + " crash it reads the hints and every unsealed segment.",
             "**Small values.** Chronicle Map overwrites in place and verifies nothing. Stave verifies a "
-                    + "checksum with each get, and merges what overwriting leaves behind. A record has 20 bytes beside "
-                    + "key and value, and its hint repeats the key.",
+                    + "checksum with each get, and merges what overwriting leaves behind. A record has 20 bytes of "
+                    + "overhead, and its hint repeats the key.",
             "**Puts during a merge.** A merge competes with the writers for the processors and the disk.",
             "**Ordered access.** RocksDB and LMDB keep values in the order of their keys. Stave merges the "
                     + "keys of all segments, and reads each value where it was written.");
 
     private static final List<String> METHOD = List.of(
-            "Every work runs in a process of its own, after all earlier writes are on disk. Each round takes "
-                    + "the stores in another order, and ratios are taken within a round.",
+            "Each workload runs in its own process, after all earlier writes have been synced. Each round runs "
+                    + "the stores in a different order, and ratios are computed within a round.",
             "All stores get the same keys, values and order. Keys have 16 bytes, and values do not compress. "
                     + "Zipfian choices are drawn again in each process.",
-            "Every get is checked for length and key while the clock runs, and 2,000 keys are compared byte "
-                    + "by byte at the end, with as many absent ones. A wrong answer fails the store.",
-            "Stores that force are compared only with stores that force. Without forcing, an acknowledged put"
-                    + " survives the death of the process; † marks stores that may lose it.",
-            "A timed work warms up for half its time. Loads and overwrites first write to another store, "
-                    + "which is thrown away. Gets, YCSB and merges first read all keys, for at most six times the "
-                    + "length of the work.",
-            "Latencies beside merges count from when an operation is due (no coordinated omission).",
-            "An open is measured when classes and native libraries are loaded. After SIGKILL, a sample of the"
+            "Every timed get is checked for length and key. At the end, 2,000 values are compared byte "
+                    + "by byte and 2,000 absent keys are looked up. A wrong result fails the store.",
+            "Stores that fsync are compared only with each other. Without fsync, an acknowledged put"
+                    + " survives a process crash; † marks stores that may lose it.",
+            "A timed workload first warms up for half its duration. Loads and overwrites warm up on a "
+                    + "throwaway store. Gets, YCSB and merges first read all keys, for at most six times the "
+                    + "workload's duration.",
+            "Latency during merges is measured from when an operation is due (no coordinated omission).",
+            "Open time is measured after classes and native libraries have been loaded. After SIGKILL, a sample of the"
                     + " acknowledged puts is looked up.",
             "Disk is what `du` counts, bytes written are write_bytes in `/proc/self/io`, and memory is "
                     + "RssAnon in `/proc/self/status`, the Java heap included.");
@@ -44,29 +44,29 @@ final class PageText {
         page.append("# Performance\n\n");
         paragraph(
                 page,
-                "Stave beside other embedded key-value stores: the same work, on the same machine, each store tuned as its own "
-                        + "documentation advises. This table has " + keys + " keys of 16 bytes with values of "
-                        + Text.valueLength(value) + ", each store writing in its fastest way.");
+                "This page compares Stave with other embedded key-value stores on the same workloads and machine, each tuned as its "
+                        + "documentation recommends. The table is for " + keys + " keys of 16 bytes with values of "
+                        + Text.valueLength(value) + ", using each store's fastest write method.");
         paragraph(
                 page,
-                "The ratio in brackets says how many times as fast Stave is. **Bold** figures are better than Stave's. An empty "
-                        + "cell is not measured, or the store cannot do it. *Machine limit* is the same work without a store.");
+                "The ratio in parentheses is Stave's speedup. **Bold** results are better than Stave's. An empty "
+                        + "cell means not measured or not supported. *Machine limit* is the same workload without a store.");
         paragraph(
                 page,
-                "All figures are from the run of " + fact(run, "started").replaceFirst("T.*", "") + " at commit "
+                "All results are from the run of " + fact(run, "started").replaceFirst("T.*", "") + " at commit "
                         + fact(run, "commit") + ", on " + fact(run, "processors") + " processors ("
                         + fact(run, "processor")
-                        + "). [All results](performance/RESULTS.md) have the other sizes and works, latencies, memory and "
+                        + "). [All results](performance/RESULTS.md) cover the other sizes and workloads, latencies, memory and "
                         + "disk, and the settings of each store. Servers are compared with Redis and etcd "
-                        + "[on a page of their own](performance/SERVERS.md).");
+                        + "[on a separate page](performance/SERVERS.md).");
     }
 
     static void results(StringBuilder page, Run run) {
         page.append("# Results\n\n");
         paragraph(
                 page,
-                "All works of the run of " + fact(run, "started").replaceFirst("T.*", "") + ", which "
-                        + "[PERFORMANCE.md](../PERFORMANCE.md) sums up and explains. Ratios say how many times as fast Stave is.");
+                "All workloads of the run of " + fact(run, "started").replaceFirst("T.*", "") + ", which "
+                        + "[PERFORMANCE.md](../PERFORMANCE.md) summarizes and explains. Ratios are Stave's speedup.");
     }
 
     private static String fact(Run run, String name) {
@@ -75,17 +75,15 @@ final class PageText {
 
     private static String spread(List<Double> spreads) {
         return spreads.isEmpty()
-                ? "Every work ran once, so the run does not show how much a figure varies."
-                : "Figures are medians; from the least to the greatest, half of them vary by less than "
+                ? "Each workload ran once, so the run does not show how much results vary."
+                : "Results are medians. Between minimum and maximum, half of them vary by less than "
                         + Text.percent(spreads.get(0)) + ", and all by less than "
                         + Text.percent(spreads.get(1) + 0.01) + ".";
     }
 
     static void losses(StringBuilder page) {
         page.append("## Where other stores win\n\n");
-        paragraph(
-                page,
-                "Everything in which another store is ahead of Stave by a tenth or more: operations a second, times and bytes.");
+        paragraph(page, "All results in which another store beats Stave by at least 10%: throughput, time and space.");
     }
 
     static void reasons(StringBuilder page) {
@@ -99,18 +97,18 @@ final class PageText {
 
     static void commands(StringBuilder page, Run run, Tables tables) {
         page.append("## Measuring it again\n\n");
-        page.append("```\n./bench quick      # the main works in five minutes\n");
+        page.append("```\n./bench quick      # the main workloads in five minutes\n");
         page.append("./bench all        # everything, and this page: many hours, 100 GB of disk\n");
         page.append(again(run, tables)).append("\n```\n\n");
         paragraph(
                 page,
-                "Compare figures of one run only: another machine, or the same one on another day, gives other figures and other "
+                "Compare results only within a run: another machine, or the same one on another day, gives different results and "
                         + "ratios. " + spread(tables.spreads())
-                        + " Nothing here says how a store behaves with compressible values, on a slow disk, or after weeks. "
-                        + "[RESULTS.md](performance/RESULTS.md#method) says how each work is measured.");
+                        + " These benchmarks do not cover compressible values, slow disks, or weeks of operation. "
+                        + "[RESULTS.md](performance/RESULTS.md#method) describes how each workload is measured.");
     }
 
-    /** The command that measures the same stores again, at the size that most of them are compared at. */
+    /** The command that reruns the same stores at the most common data size. */
     private static String again(Run run, Tables tables) {
         long keys =
                 tables.values().isEmpty() ? 0 : tables.usualKeys(tables.values().get(0));
@@ -133,8 +131,7 @@ final class PageText {
 
     static void settings(StringBuilder page, Run run) {
         page.append("## Settings of each store\n\n");
-        page.append(
-                "| | version | a put survives | where puts are forced | get verifies a checksum | get without a copy |\n");
+        page.append("| | version | a put survives | with fsync | get verifies a checksum | get without a copy |\n");
         page.append("|---|---|---|---|---|---|\n");
         for (Run.PeerFacts peer : run.peers().values()) {
             page.append("| ").append(peer.title()).append(" | ").append(peer.version());
@@ -166,9 +163,9 @@ final class PageText {
     private static String promise(String name) {
         return switch (name) {
             case "FORCED" -> "power loss";
-            case "PROCESS_CRASH" -> "death of the process";
+            case "PROCESS_CRASH" -> "process crash";
             case "NOTHING" -> "neither";
-            default -> "takes no part";
+            default -> "not supported";
         };
     }
 }

@@ -5,8 +5,8 @@ import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Cell;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
-import io.stave.compare.work.Work;
-import io.stave.compare.work.Works;
+import io.stave.compare.work.Workload;
+import io.stave.compare.work.Workloads;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -14,31 +14,30 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** Writes the page about a run, and beside it one with all results and their pictures. */
+/** Writes the summary page of a run, and a second page with all results and charts. */
 public final class Report {
     /** Name of the page. */
     public static final String PAGE = "PERFORMANCE.md";
 
-    /** What else the run has found, in a directory with the pictures. */
+    /** The page with all results, in the same directory as the charts. */
     private static final String RESULTS = "RESULTS.md";
 
     private static final String DIRECTORY = "performance";
     private static final String NOTES = "NOTES.md";
-    private static final int LONGEST_REASON = 220;
+    private static final int MAX_REASON_LENGTH = 220;
 
     private final Run run;
     private final Cells cells;
     private final Tables tables;
     private final StringBuilder page = new StringBuilder();
 
-    /** A report on a run. */
     public Report(Run run) {
         this.run = run;
         cells = new Cells(run);
         tables = new Tables(run, cells);
     }
 
-    /** Writes the page into a directory and the pictures into one below it, where it replaces those that are there. */
+    /** Writes the page to a directory and the charts to a subdirectory, replacing existing ones. */
     public void write(Path docs) throws IOException {
         Path pictures = Files.createDirectories(docs.resolve(DIRECTORY));
         try (DirectoryStream<Path> old = Files.newDirectoryStream(pictures, "*.svg")) {
@@ -86,7 +85,7 @@ public final class Report {
         if (page.length() == empty) {
             page.setLength(start);
         } else if (!section.picture().isEmpty()) {
-            picture(Works.named(section.picture()), pictures);
+            picture(Workloads.named(section.picture()), pictures);
         }
     }
 
@@ -94,7 +93,7 @@ public final class Report {
         int start = page.length();
         heading(
                 "More keys",
-                "The same works with more keys. All files are in the page cache; the ratio compares with Stave at the same size.");
+                "The same workloads with more keys. All files are in the page cache; the ratio compares with Stave at the same size.");
         int empty = page.length();
         tables.growth(page);
         if (page.length() == empty) {
@@ -110,7 +109,7 @@ public final class Report {
                 .append("\n\n");
     }
 
-    private void picture(Work work, Path pictures) throws IOException {
+    private void picture(Workload work, Path pictures) throws IOException {
         List<Cell> usual = cells.of(work.name()).stream()
                 .filter(cell -> cell.keys() == tables.usualKeys(tables.values().get(0)))
                 .toList();
@@ -124,7 +123,7 @@ public final class Report {
         }
     }
 
-    /** A store that fails is named, with the reason. */
+    /** Lists the stores that failed, with the reasons. */
     private void failures() {
         StringBuilder failures = new StringBuilder();
         for (Measurement one : run.measurements()) {
@@ -142,6 +141,6 @@ public final class Report {
 
     private static String plainText(String reason) {
         String text = reason.replaceAll("[|`*<>\\[\\]]", " ").replaceAll("\\s+", " ");
-        return text.length() > LONGEST_REASON ? text.substring(0, LONGEST_REASON) + "…" : text;
+        return text.length() > MAX_REASON_LENGTH ? text.substring(0, MAX_REASON_LENGTH) + "…" : text;
     }
 }

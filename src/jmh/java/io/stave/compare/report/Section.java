@@ -1,15 +1,15 @@
 package io.stave.compare.report;
 
-import io.stave.compare.peer.Way;
+import io.stave.compare.peer.WriteMethod;
 import java.util.List;
 
 /**
- * A part of the page: works that belong together, in one table for each length of values.
+ * A section of the report: related workloads, with one table per value length.
  *
- * @param title its heading
- * @param text what is measured
- * @param picture the name of the work that is drawn, or empty
- * @param columns of its tables
+ * @param title the heading
+ * @param text a description of what is measured
+ * @param picture the name of the workload to chart, or empty
+ * @param columns the columns of its tables
  */
 record Section(String title, String text, String picture, List<Column> columns) {
     /** The rows of the first table of the page. */
@@ -25,7 +25,7 @@ record Section(String title, String text, String picture, List<Column> columns) 
             Column.main("Open after a clean close", "reopen"),
             Column.main("Open after SIGKILL", "reopen-killed"));
 
-    /** What changes with the number of keys. */
+    /** The results that depend on the key count. */
     static final List<Column> GROWTH = List.of(
             Column.main("load, puts/s", "load"),
             Column.main("get, 1 thread, gets/s", "get-1"),
@@ -38,13 +38,13 @@ record Section(String title, String text, String picture, List<Column> columns) 
     static final List<Section> ALL = List.of(
             new Section(
                     "Loading",
-                    "One thread puts each key once, in random order, into an empty store; puts a second. No store forces "
-                            + "its writes. The ratio compares the fastest way of each store with Stave's fastest.",
+                    "One thread puts each key once, in random order, into an empty store, without fsync. Results are puts "
+                            + "per second. The ratio compares each store's fastest write method with Stave's.",
                     "load",
                     List.of(
-                            Column.way("one by one", "load", Way.PUT),
-                            Column.way("batches of 1,000", "load", Way.BATCH),
-                            Column.way("asynchronous", "load", Way.ASYNC),
+                            Column.way("one by one", "load", WriteMethod.PUT),
+                            Column.way("batches of 1,000", "load", WriteMethod.BATCH),
+                            Column.way("asynchronous", "load", WriteMethod.ASYNC),
                             Column.ratio("ratio", "load"),
                             Column.main("keys in order", "load-sorted"),
                             Column.other("compaction afterwards", "load", "settleSeconds", Text::seconds),
@@ -54,23 +54,23 @@ record Section(String title, String text, String picture, List<Column> columns) 
                             Column.other("memory", "load", "anonymousBytes", Text::bytes))),
             new Section(
                     "Overwriting",
-                    "One thread overwrites random keys until three times the data is written; puts a second, the time that "
-                            + "merges or compactions need to catch up included.",
+                    "One thread overwrites random keys until three times the data is written. Results are puts per second, "
+                            + "including the time that merges or compactions need to catch up.",
                     "",
                     List.of(
-                            Column.way("one by one", "overwrite", Way.PUT),
-                            Column.way("batches of 1,000", "overwrite", Way.BATCH),
-                            Column.way("asynchronous", "overwrite", Way.ASYNC),
+                            Column.way("one by one", "overwrite", WriteMethod.PUT),
+                            Column.way("batches of 1,000", "overwrite", WriteMethod.BATCH),
+                            Column.way("asynchronous", "overwrite", WriteMethod.ASYNC),
                             Column.ratio("ratio", "overwrite"),
                             Column.other("catching up", "overwrite", "settleSeconds", Text::seconds),
-                            Column.other("disk at its fullest", "overwrite", "diskPeakBytes", Text::bytes),
+                            Column.other("peak disk usage", "overwrite", "diskPeakBytes", Text::bytes),
                             Column.multiple("of the live data", "overwrite", "diskPeakBytes", "liveBytes"),
                             Column.other("bytes written per byte put", "overwrite", "writeAmplification", Text::digits),
                             Column.other("memory", "overwrite", "anonymousBytes", Text::bytes))),
             new Section(
                     "Durable puts",
-                    "Every put is on stable storage when it returns; puts a second by the number of threads. "
-                            + "Stores that never force take no part.",
+                    "Every put is on stable storage when it returns. Results are puts per second by thread count. "
+                            + "Stores that never fsync are excluded.",
                     "durable-64",
                     List.of(
                             Column.main("1 thread", "durable-1"),
@@ -89,7 +89,7 @@ record Section(String title, String text, String picture, List<Column> columns) 
                             Column.latency("256 threads", "durable-256", "put"))),
             new Section(
                     "Gets",
-                    "Gets a second from a store in the page cache. Every store returns a copy of the value.",
+                    "Gets per second from a store in the page cache. Every store returns a copy of the value.",
                     "get-1",
                     List.of(
                             Column.main("uniform, 1 thread", "get-1"),
@@ -101,13 +101,13 @@ record Section(String title, String text, String picture, List<Column> columns) 
                             Column.other("memory", "get-1", "anonymousBytes", Text::bytes))),
             new Section(
                     "Keys in order",
-                    "One thread reads keys in the order of their bytes, without the values, from stores that have one: "
-                            + "ranges a second that begin at a random key, and keys a second.",
+                    "One thread reads keys in byte order, without values, from the stores that support it. Results are "
+                            + "ranges per second, each starting at a random key, and keys per second.",
                     "",
                     List.of(Column.main("ranges of 100 keys", "range"), Column.main("all keys", "range-all"))),
             new Section(
                     "Reads and writes mixed",
-                    "The core workloads of YCSB without scans, by two threads; operations a second.",
+                    "The core workloads of YCSB without scans, on two threads. Results are operations per second.",
                     "ycsb-a",
                     List.of(
                             Column.main("C: reads", "ycsb-c"),
@@ -118,8 +118,8 @@ record Section(String title, String text, String picture, List<Column> columns) 
             new Section(
                     "Latency beside merges",
                     "One thread gets while another overwrites at a fixed rate, which keeps merges or compactions busy. The "
-                            + "first column has gets a second at full speed, the others latencies of 2,000 gets a second. A "
-                            + "store that does not say when it merges has all its latencies in the columns of merges.",
+                            + "first column is gets per second at full speed; the others are latencies at 2,000 gets per second. "
+                            + "If a store does not report its merges, all its latencies count as during a merge.",
                     "",
                     List.of(
                             Column.main("gets/s", "merge"),

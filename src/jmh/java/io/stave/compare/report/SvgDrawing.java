@@ -41,10 +41,7 @@ import org.jfree.chart.ui.RectangleInsets;
 import org.jfree.data.category.DefaultCategoryDataset;
 import org.w3c.dom.Document;
 
-/**
- * Draws a chart as SVG. Nothing is aligned by the width of what is written: the reader's fonts may be others than those
- * here.
- */
+/** Draws a chart as SVG. The layout does not depend on text widths, because the reader's fonts may differ. */
 final class SvgDrawing {
     private static final String FAMILY = "DejaVu Sans";
     private static final Font TITLE = new Font(FAMILY, Font.BOLD, 17);
@@ -58,7 +55,7 @@ final class SvgDrawing {
     private static final int PANEL = 245;
     private static final int BAR = 27;
     private static final int HEAD_AND_FOOT = 118;
-    /** Room for the writing beside the longest bar. */
+    /** Space for the label next to the longest bar. */
     private static final double ROOM = 0.42;
 
     private SvgDrawing() {}
@@ -100,7 +97,7 @@ final class SvgDrawing {
         }
     }
 
-    /** The best of the first panel on top, then those that are in later ones alone. */
+    /** Sorts by the first panel, best first, followed by bars that appear only in later panels. */
     private static List<Bar> inOrder(BarChart chart) {
         Set<Bar> bars = new LinkedHashSet<>();
         for (Map<Bar, Spread> panel : chart.panels().values()) {
@@ -176,7 +173,7 @@ final class SvgDrawing {
         return title;
     }
 
-    /** Marks are round numbers: no digits after the point. */
+    /** Axis ticks are round numbers, so they need no decimals. */
     private static NumberFormat format(BarChart chart) {
         return new NumberFormat() {
             private static final long serialVersionUID = 1;

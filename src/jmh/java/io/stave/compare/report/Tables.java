@@ -1,10 +1,10 @@
 package io.stave.compare.report;
 
+import io.stave.compare.peer.DurabilityGuarantee;
 import io.stave.compare.peer.LimitPeer;
 import io.stave.compare.peer.Mode;
 import io.stave.compare.peer.Peers;
-import io.stave.compare.peer.Promise;
-import io.stave.compare.peer.Way;
+import io.stave.compare.peer.WriteMethod;
 import io.stave.compare.result.Cells;
 import io.stave.compare.result.Cells.Row;
 import io.stave.compare.result.Fairness;
@@ -12,16 +12,16 @@ import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Cell;
 import io.stave.compare.result.Run;
 import io.stave.compare.result.Spread;
-import io.stave.compare.work.Work;
-import io.stave.compare.work.Works;
+import io.stave.compare.work.Workload;
+import io.stave.compare.work.Workloads;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Tables with a row for each store; rows and columns without a figure are left out. */
+/** Builds tables with one row per store, omitting empty rows and columns. */
 final class Tables {
-    /** One form of each store, for the first table. */
+    /** One variant of each store, for the summary table. */
     private static final List<String> SUMMARY =
             List.of(Peers.STAVE, "rocksdb-tuned", "lmdb", "halodb", "chronicle-map", "mapdb", "mvstore", "xodus");
 
@@ -33,32 +33,32 @@ final class Tables {
     Tables(Run run, Cells cells) {
         this.run = run;
         this.cells = cells;
-        for (Work work : Works.all()) {
+        for (Workload work : Workloads.all()) {
             cells.of(work.name()).forEach(cell -> ranked(cell, work));
         }
     }
 
-    /** What a store is called. */
+    /** The display name of a store. */
     String name(String peer) {
         Run.PeerFacts facts = run.peers().get(peer);
         return facts == null ? peer : facts.title();
     }
 
-    /** What a row of a chart is called. */
+    /** The label of a chart row. */
     String name(Row row, boolean severalWays) {
         return severalWays ? name(row.peer()) + ", " + way(row.way()) : name(row.peer());
     }
 
     private static String way(String way) {
-        return switch (Way.valueOf(way)) {
+        return switch (WriteMethod.valueOf(way)) {
             case PUT -> "puts";
             case BATCH -> "batches";
             case ASYNC -> "async";
         };
     }
 
-    /** Rows that have the figure, the best first. Refuses to compare stores that force with stores that do not. */
-    List<Row> ranked(Cell cell, Work work) {
+    /** The rows that have the metric, best first. Throws if durable and non-durable stores would be compared. */
+    List<Row> ranked(Cell cell, Workload work) {
         Measure measure = Measure.of(cell.work());
         Comparator<Row> byFigure = Comparator.comparingDouble(
                 row -> cells.spread(cell, row, measure.figure()).orElseThrow().median());
@@ -70,17 +70,17 @@ final class Tables {
         return rows;
     }
 
-    private Promise promise(Row row, Mode mode) {
+    private DurabilityGuarantee promise(Row row, Mode mode) {
         Run.PeerFacts facts = run.peers().get(row.peer());
-        return Promise.valueOf(mode == Mode.FORCED ? facts.forced() : facts.unforced());
+        return DurabilityGuarantee.valueOf(mode == Mode.FORCED ? facts.forced() : facts.unforced());
     }
 
-    /** Whether rows have to name their way. */
+    /** Whether rows must name their write method. */
     boolean severalWays(Cell cell) {
         return cells.rows(cell).stream().map(Row::way).distinct().count() > 1;
     }
 
-    /** All lengths of values, the usual one first. */
+    /** All value lengths, the default first. */
     List<Integer> values() {
         return run.measurements().stream()
                 .map(Measurement::valueBytes)
@@ -90,7 +90,7 @@ final class Tables {
                 .toList();
     }
 
-    /** All numbers of keys with values of this length, the least first. */
+    /** All key counts for this value length, ascending. */
     private List<Long> keys(int valueBytes) {
         return run.measurements().stream()
                 .filter(one -> one.valueBytes() == valueBytes)
@@ -111,13 +111,13 @@ final class Tables {
                 .orElseThrow();
     }
 
-    /** The length of the values, and the number of keys where it is not the usual one. */
+    /** Describes the value length, and the key count unless it is the default. */
     String size(Cell cell) {
         String value = Text.valueLength(cell.valueBytes());
         return cell.keys() == usualKeys(cell.valueBytes()) ? value : value + ", " + Text.count(cell.keys()) + " keys";
     }
 
-    /** Works as rows, stores as columns, values of the usual length. */
+    /** Writes the summary for the default value length, with workloads as rows and stores as columns. */
     void summary(StringBuilder page) {
         int valueBytes = values().get(0);
         long keys = usualKeys(valueBytes);
@@ -132,7 +132,7 @@ final class Tables {
         write(page, heading, rows);
     }
 
-    /** One table for each length of values that the section has figures for. */
+    /** Writes one table for each value length that has results in the section. */
     void section(StringBuilder page, Section section) {
         for (int valueBytes : values()) {
             long keys = usualKeys(valueBytes);
@@ -143,7 +143,7 @@ final class Tables {
         }
     }
 
-    /** Stores that are measured with several numbers of keys, a row for each number. */
+    /** Writes the stores that were measured at several key counts, one row per count. */
     void growth(StringBuilder page) {
         for (int valueBytes : values()) {
             List<Long> sizes = keys(valueBytes);
@@ -165,7 +165,7 @@ final class Tables {
     }
 
     private String label(String peer) {
-        boolean loses = run.peers().get(peer).unforced().equals(Promise.NOTHING.name());
+        boolean loses = run.peers().get(peer).unforced().equals(DurabilityGuarantee.NOTHING.name());
         String name = name(peer) + (loses ? " †" : "");
         return peer.equals(Peers.STAVE) ? "**" + name + "**" : peer.equals(LimitPeer.NAME) ? "*" + name + "*" : name;
     }
@@ -214,10 +214,13 @@ final class Tables {
         page.append('\n');
     }
 
-    /** The median of a figure's spread over the rounds, and the greatest, as shares of it; empty after one round. */
+    /**
+     * The median and maximum spread of the results across rounds, relative to the result; empty if there was only one
+     * round.
+     */
     List<Double> spreads() {
         List<Double> spreads = new ArrayList<>();
-        for (Work work : Works.all()) {
+        for (Workload work : Workloads.all()) {
             Measure measure = Measure.of(work.name());
             for (Cell cell : cells.of(work.name())) {
                 for (Row row : cells.rows(cell)) {

@@ -2,7 +2,7 @@ package io.stave.compare.report;
 
 import java.util.Locale;
 
-/** Numbers for people: three digits that count. */
+/** Formats numbers to three significant digits. */
 final class Text {
     private static final int LINE = 120;
 
@@ -33,7 +33,7 @@ final class Text {
         return value >= 1 << 20 ? digits(value / (1 << 20)) + " MiB" : digits(value / 1024) + " KiB";
     }
 
-    /** A ratio; a small one as a fraction, because "0.00 ×" says nothing. */
+    /** Formats a ratio. Small ones become fractions, because "0.00 ×" is uninformative. */
     static String times(double ratio) {
         return (ratio < 0.1 ? "1/" + digits(1 / ratio) : digits(ratio)) + " ×";
     }
@@ -46,7 +46,7 @@ final class Text {
         return Long.toString(Math.round(value));
     }
 
-    /** Breaks a text between words, as pages are; lines after the first begin with the indent. */
+    /** Word-wraps text, indenting all lines after the first. */
     static String wrap(String text, String indent) {
         StringBuilder lines = new StringBuilder();
         int column = 0;

@@ -10,14 +10,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The measurements of a run by cell, peer and way, over its rounds. */
+/** The measurements of all rounds of a run, grouped by cell, peer and write method. */
 public final class Cells {
-    /** A row of a table: a peer, writing in a way. */
+    /** A table row: a peer and a write method. */
     public record Row(String peer, String way) {}
 
     private final Map<Cell, Map<Row, List<Measurement>>> cells = new LinkedHashMap<>();
 
-    /** Sorts what a run measured. */
+    /** Groups the measurements of a run. */
     public Cells(Run run) {
         for (Measurement one : run.measurements()) {
             cells.computeIfAbsent(one.cell(), cell -> new LinkedHashMap<>())
@@ -26,24 +26,24 @@ public final class Cells {
         }
     }
 
-    /** {@return all cells of a work} */
+    /** {@return all cells of a workload} */
     public List<Cell> of(String work) {
         return cells.keySet().stream().filter(cell -> cell.work().equals(work)).toList();
     }
 
-    /** {@return the works that anything was measured in} */
+    /** {@return the workloads that have measurements} */
     public Set<String> works() {
         Set<String> works = new LinkedHashSet<>();
         cells.keySet().forEach(cell -> works.add(cell.work()));
         return works;
     }
 
-    /** {@return who took part, or was to} */
+    /** {@return the rows that were measured or scheduled} */
     public List<Row> rows(Cell cell) {
         return List.copyOf(cells.getOrDefault(cell, Map.of()).keySet());
     }
 
-    /** {@return the ways in which a peer took part} */
+    /** {@return the rows of one peer} */
     public List<Row> rows(Cell cell, String peer) {
         return rows(cell).stream().filter(row -> row.peer().equals(peer)).toList();
     }
@@ -53,7 +53,7 @@ public final class Cells {
         return cells.getOrDefault(cell, Map.of()).getOrDefault(row, List.of());
     }
 
-    /** {@return a figure over the rounds that have it} */
+    /** {@return the spread of a metric over the rounds that have it} */
     public Optional<Spread> spread(Cell cell, Row row, String figure) {
         List<Double> values = new ArrayList<>();
         for (Measurement one : measurements(cell, row)) {
@@ -64,12 +64,12 @@ public final class Cells {
         return values.isEmpty() ? Optional.empty() : Optional.of(Spread.of(values));
     }
 
-    /** {@return a figure of the first over that of the second, within each round that has both} */
+    /** {@return the ratio of a metric between two rows, within each round that has both} */
     public Optional<Spread> ratio(Cell cell, Row first, Row second, String figure) {
         return ratio(cell, first, figure, cell, second, figure);
     }
 
-    /** {@return a figure over another, within each round that has both} */
+    /** {@return the ratio of two metrics, within each round that has both} */
     public Optional<Spread> ratio(Cell cell, Row first, String figure, Cell otherCell, Row second, String otherFigure) {
         List<Double> ratios = new ArrayList<>();
         for (Measurement one : measurements(cell, first)) {
@@ -84,7 +84,7 @@ public final class Cells {
         return ratios.isEmpty() ? Optional.empty() : Optional.of(Spread.of(ratios));
     }
 
-    /** {@return whether any measurement there ended so} */
+    /** {@return whether any measurement in the cell and row has this status} */
     public boolean any(Cell cell, Row row, Status status) {
         return measurements(cell, row).stream().anyMatch(one -> one.status() == status);
     }

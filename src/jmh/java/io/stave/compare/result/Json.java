@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** JSON as maps, lists, strings, numbers (doubles), booleans and null. */
+/** Reads and writes JSON as maps, lists, strings, doubles, booleans and null. */
 public final class Json {
     private static final JsonFactory FACTORY = new JsonFactory();
 
@@ -54,10 +54,10 @@ public final class Json {
         }
     }
 
-    /** Whole numbers look like such. There is no way to write what is no number. */
+    /** Writes integers without a fraction, and rejects values that are not finite. */
     private static void write(JsonGenerator generator, double number) throws IOException {
         if (Double.isNaN(number) || Double.isInfinite(number)) {
-            throw new IOException("a figure that is no number: " + number);
+            throw new IOException("result is not a finite number: " + number);
         }
         if (number == Math.rint(number) && Math.abs(number) < 1L << 53) {
             generator.writeNumber((long) number);

@@ -5,18 +5,18 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What one process measured, or why it did not.
+ * The results of one process, or the reason that there are none.
  *
- * @param round 0 for the first
- * @param work which work
- * @param peer which peer
- * @param way in which way records were written, as far as that matters
- * @param keys how many keys
- * @param valueBytes how long each value
- * @param status how it ended
- * @param reason why there are no figures; empty if there are
- * @param seconds how long the process took, all told
- * @param figures by name; empty unless the status is {@link Status#OK}
+ * @param round the round, from 0
+ * @param work the workload
+ * @param peer the peer
+ * @param way the write method, where relevant
+ * @param keys the key count
+ * @param valueBytes the value length
+ * @param status the outcome
+ * @param reason why there are no results; empty if there are
+ * @param seconds the total duration of the process
+ * @param figures the results by name; empty unless the status is {@link Status#OK}
  */
 public record Measurement(
         int round,
@@ -30,32 +30,32 @@ public record Measurement(
         double seconds,
         Map<String, Double> figures) {
 
-    /** How it ended. */
+    /** The outcome of a measurement. */
     public enum Status {
-        /** With figures. */
+        /** Completed with results. */
         OK,
-        /** Was not tried, for a reason. */
+        /** Not attempted; the reason says why. */
         SKIPPED,
         /** The process failed, or what it read was wrong. */
         FAILED,
-        /** The process was ended because it took too long. */
+        /** The process timed out and was killed. */
         TIMEOUT
     }
 
-    /** Sorts the figures. */
+    /** Sorts the results by name. */
     public Measurement {
         figures = new TreeMap<>(figures);
     }
 
-    /** What is compared with what: all but the peer, the way and the round. */
+    /** Identifies comparable measurements: everything except the peer, write method and round. */
     public record Cell(String work, long keys, int valueBytes) {}
 
-    /** {@return what this is a measurement of, whoever was measured} */
+    /** {@return the cell that this measurement belongs to} */
     public Cell cell() {
         return new Cell(work, keys, valueBytes);
     }
 
-    /** {@return for JSON} */
+    /** {@return this measurement as a JSON tree} */
     public Map<String, Object> toTree() {
         Map<String, Object> tree = new LinkedHashMap<>();
         tree.put("round", round);
@@ -71,7 +71,7 @@ public record Measurement(
         return tree;
     }
 
-    /** {@return from JSON} */
+    /** {@return the measurement in a JSON tree} */
     public static Measurement fromTree(Object tree) {
         Map<?, ?> map = (Map<?, ?>) tree;
         Map<String, Double> figures = new TreeMap<>();

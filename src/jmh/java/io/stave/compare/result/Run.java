@@ -10,24 +10,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One run of the comparison, with all that was measured and where.
+ * One benchmark run: its environment and all measurements.
  *
  * @param facts the machine, versions and arguments, by name
- * @param peers what each peer says of itself, by its name
- * @param measurements in the order they were made
+ * @param peers the description of each peer, by name
+ * @param measurements the measurements in execution order
  */
 public record Run(Map<String, String> facts, Map<String, PeerFacts> peers, List<Measurement> measurements) {
     /**
-     * What a peer says of itself.
+     * The description of a peer.
      *
-     * @param title for people
-     * @param version the release
-     * @param forced what a put promises where puts are forced, or "none"
-     * @param unforced what it promises where they are not
+     * @param title the display name
+     * @param version the store's version
+     * @param forced the durability of a put in durable workloads, or "none"
+     * @param unforced the durability of a put in other workloads
      * @param verifiesOnGet whether gets verify a checksum
-     * @param zeroCopyGet the form of get that copies nothing
-     * @param jvmFlags what the JVM was given for it
-     * @param settings each with its reason
+     * @param zeroCopyGet the zero-copy variant of get
+     * @param jvmFlags the JVM flags used for it
+     * @param settings its settings, each with a reason
      */
     public record PeerFacts(
             String title,
@@ -76,7 +76,10 @@ public record Run(Map<String, String> facts, Map<String, PeerFacts> peers, List<
         return 1 + measurements.stream().mapToInt(Measurement::round).max().orElse(-1);
     }
 
-    /** {@return the facts, and those of a run that goes on: what differs is said of the rounds that are to come} */
+    /**
+     * {@return these facts merged with those of a continuation, whose differing values are attributed to the new
+     * rounds}
+     */
     public Map<String, String> factsWith(Map<String, String> later) {
         Map<String, String> all = new LinkedHashMap<>(facts);
         for (Map.Entry<String, String> fact : later.entrySet()) {
@@ -88,14 +91,14 @@ public record Run(Map<String, String> facts, Map<String, PeerFacts> peers, List<
         return all;
     }
 
-    /** {@return what these peers say of themselves, and those of the run that are not among them} */
+    /** {@return the given peer descriptions, plus those of this run's other peers} */
     public Map<String, PeerFacts> peersWith(Map<String, PeerFacts> later) {
         Map<String, PeerFacts> all = new LinkedHashMap<>(peers);
         all.putAll(later);
         return all;
     }
 
-    /** Replaces the file, whole or not at all. */
+    /** Replaces the file atomically. */
     public void write(Path file) throws IOException {
         Path beside = file.resolveSibling(file.getFileName() + ".new");
         Files.writeString(beside, toJson());

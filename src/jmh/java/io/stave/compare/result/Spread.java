@@ -4,12 +4,12 @@ import java.util.Arrays;
 import java.util.Collection;
 
 /**
- * Several measurements of the same thing.
+ * A summary of repeated measurements.
  *
- * @param median the middle one, or the mean of the middle two
- * @param min the least
- * @param max the greatest
- * @param count how many
+ * @param median the median
+ * @param min the minimum
+ * @param max the maximum
+ * @param count the number of measurements
  */
 public record Spread(double median, double min, double max, int count) {
     /** {@return the spread of at least one value} */
@@ -20,7 +20,7 @@ public record Spread(double median, double min, double max, int count) {
         double[] sorted =
                 values.stream().mapToDouble(Double::doubleValue).sorted().toArray();
         if (Arrays.stream(sorted).anyMatch(Double::isNaN)) {
-            throw new IllegalArgumentException("a value that is no number");
+            throw new IllegalArgumentException("value is not a number");
         }
         int middle = sorted.length / 2;
         double median = sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;

@@ -3,13 +3,13 @@ package io.stave.compare.work;
 import io.stave.compare.peer.Store;
 import java.util.SplittableRandom;
 
-/** Looks, outside of what is timed, whether a store holds what it should: no peer is to be fast by being wrong. */
+/** Verifies a store's contents outside the timed section, so that no peer can win by returning wrong data. */
 final class Check {
     private static final int SAMPLE = 2_000;
 
     private Check() {}
 
-    /** Reads a sample of the keys 0 to {@code count} − 1, every byte of it, and of keys that are not there. */
+    /** Verifies every byte of a sample of keys 0 to {@code count} − 1, and checks a sample of absent keys. */
     static void sample(Store store, Keys keys, Values values, long count, long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         byte[] key = new byte[Keys.BYTES];
@@ -21,12 +21,13 @@ final class Check {
             }
             keys.fill(key, Keys.ABSENT + number);
             if (store.get(key) != null) {
-                throw new WrongAnswerException("a value for key " + (Keys.ABSENT + number) + ", which was never put");
+                throw new WrongResultException(
+                        "got a value for key " + (Keys.ABSENT + number) + ", which was never put");
             }
         }
     }
 
-    static WrongAnswerException wrong(long number) {
-        return new WrongAnswerException("a wrong value, or none, for key " + number);
+    static WrongResultException wrong(long number) {
+        return new WrongResultException("wrong or missing value for key " + number);
     }
 }

@@ -4,21 +4,22 @@ import io.stave.compare.peer.Mode;
 import io.stave.compare.peer.Peer;
 import io.stave.compare.peer.Settings;
 import io.stave.compare.peer.Store;
-import io.stave.compare.peer.Way;
+import io.stave.compare.peer.WriteMethod;
 import java.nio.file.Path;
 
 /**
- * What a work gets to know in its process.
+ * The parameters of a workload in its child process.
  *
- * @param peer who is measured
- * @param way how many records are written
- * @param directory where the store is
- * @param keyCount how many keys are, or will be, loaded
- * @param valueBytes length of every value
- * @param seconds how long works go on that have no end of their own
- * @param seed chooses values and the order of operations
+ * @param peer the store under test
+ * @param way the bulk write method
+ * @param directory the store's directory
+ * @param keyCount the number of keys loaded, or to be loaded
+ * @param valueBytes the length of every value
+ * @param seconds the duration of timed workloads
+ * @param seed the seed for values and the order of operations
  */
-public record Context(Peer peer, Way way, Path directory, long keyCount, int valueBytes, double seconds, long seed) {
+public record Context(
+        Peer peer, WriteMethod way, Path directory, long keyCount, int valueBytes, double seconds, long seed) {
     /** The same with another number of keys. */
     Context withKeys(long count) {
         return new Context(peer, way, directory, count, valueBytes, seconds, seed);

@@ -7,11 +7,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Directories that the harness made itself. */
+/** Utilities for the directories that the harness creates. */
 public final class Directories {
     private Directories() {}
 
-    /** Deletes a directory with all in it, if it is there. */
+    /** Recursively deletes a directory if it exists. */
     public static void delete(Path directory) throws IOException {
         if (!Files.exists(directory)) {
             return;
@@ -26,8 +26,8 @@ public final class Directories {
     }
 
     /**
-     * Waits until all that was written to the file system is on disk, by whomever it was: who comes next is not to
-     * share the disk with who was there before. Does nothing where there is no such command.
+     * Syncs the whole file system, so that the next workload does not share the disk with the previous one's writeback.
+     * Does nothing if the command is unavailable.
      */
     public static void sync(Path directory) throws InterruptedException {
         try {
@@ -37,11 +37,11 @@ public final class Directories {
                     .start()
                     .waitFor();
         } catch (IOException e) {
-            System.err.println("no sync before works: " + e.getMessage());
+            System.err.println("cannot sync before workloads: " + e.getMessage());
         }
     }
 
-    /** Deletes where nobody can be told any more; a process that is being killed may still write there. */
+    /** Deletes a directory and ignores errors; a process that is being killed may still write to it. */
     public static void deleteQuietly(Path directory) {
         try {
             delete(directory);

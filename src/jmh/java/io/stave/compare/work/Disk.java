@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** How much disk a directory takes: blocks in use, as {@code du} counts them, since files may be sparse. */
+/** Measures a directory's disk usage in allocated blocks, as {@code du} does, since files may be sparse. */
 final class Disk implements AutoCloseable {
     private static final long PERIOD_MILLIS = 500;
 
@@ -20,7 +20,7 @@ final class Disk implements AutoCloseable {
         sampler.setDaemon(true);
     }
 
-    /** Looks twice a second from now on. */
+    /** Starts sampling twice per second. */
     static Disk watch(Path directory) {
         Disk disk = new Disk(directory);
         disk.sampler.start();
@@ -31,12 +31,12 @@ final class Disk implements AutoCloseable {
         Process du = new ProcessBuilder("du", "-s", "--block-size=1", directory.toString())
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
-        // A file that vanished meanwhile makes it exit with 1; the sum is good all the same.
+        // du exits with 1 if a file vanishes meanwhile, but the total is still valid.
         String said = new String(du.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         du.waitFor();
         String[] words = said.strip().split("\\s+");
         if (!words[0].matches("\\d+")) {
-            throw new IOException("du said nothing of " + directory);
+            throw new IOException("du printed no result for " + directory);
         }
         return Long.parseLong(words[0]);
     }
@@ -48,7 +48,7 @@ final class Disk implements AutoCloseable {
                 TimeUnit.MILLISECONDS.sleep(PERIOD_MILLIS);
             }
         } catch (IOException | InterruptedException e) {
-            // Ends the sampling; what was seen is good.
+            // Stop sampling; the samples so far remain valid.
             closed = true;
         }
     }

@@ -5,14 +5,14 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * The keys: 16 bytes each, the same for every peer. In random order a key says nothing of its number; sorted, it begins
- * with it.
+ * Generates the 16-byte keys, which are the same for every peer. Random keys are a hash of their number; sorted keys
+ * start with it.
  */
 final class Keys {
     /** Length of every key. */
     static final int BYTES = 16;
 
-    /** From here on numbers are never loaded. */
+    /** Key numbers from this value up are never loaded. */
     static final long ABSENT = 1L << 40;
 
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);

@@ -5,7 +5,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
-/** Operations that are due at fixed moments, or as fast as they go. Used by one thread at a time. */
+/** Runs operations at a fixed rate or at full speed. Used by one thread at a time. */
 final class Paced {
     private static final long SLEEP_NANOS = 100_000;
     private static final long FIRST_REVISION = 1L << 45;
@@ -16,20 +16,20 @@ final class Paced {
     }
 
     private final Operation operation;
-    private final MergeWork.MergeWatch watch;
+    private final MergeWorkload.MergeWatch watch;
     private final SplittableRandom random;
     private final long count;
     private final Histogram quiet = new Histogram(3);
     private final Histogram merging = new Histogram(3);
 
-    private Paced(Operation operation, Context context, MergeWork.MergeWatch watch, long salt) {
+    private Paced(Operation operation, Context context, MergeWorkload.MergeWatch watch, long salt) {
         this.operation = operation;
         this.watch = watch;
         count = context.keyCount();
         random = new SplittableRandom(context.seed() + salt);
     }
 
-    static Paced gets(Store store, Context context, MergeWork.MergeWatch watch) {
+    static Paced gets(Store store, Context context, MergeWorkload.MergeWatch watch) {
         Values values = context.values();
         Keys keys = new Keys(false);
         byte[] key = new byte[Keys.BYTES];
@@ -42,7 +42,7 @@ final class Paced {
         return new Paced(get, context, watch, 1);
     }
 
-    static Paced puts(Store store, Context context, MergeWork.MergeWatch watch) {
+    static Paced puts(Store store, Context context, MergeWorkload.MergeWatch watch) {
         Values values = context.values();
         Keys keys = new Keys(false);
         byte[] key = new byte[Keys.BYTES];
@@ -57,14 +57,14 @@ final class Paced {
     }
 
     /**
-     * So many operations are due together every so often; those that are late are done at once, and their lateness
-     * counts.
+     * Runs operations in bursts of {@code together} at the given rate. Late ones run immediately, and the delay counts
+     * as latency.
      */
     void paced(double perSecond, int together, double seconds) throws Exception {
         long start = System.nanoTime();
         double period = together * 1e9 / perSecond;
         long total = (long) (perSecond * seconds);
-        // Much more than it should take means that the rate cannot be held: the latencies say so by then.
+        // Stop after twice the planned time: the rate is unsustainable, and the latencies already show it.
         long deadline = start + (long) (2 * seconds * 1e9);
         for (long i = 0; i < total && System.nanoTime() < deadline; i++) {
             long due = start + (long) (i / together * period);
@@ -87,12 +87,12 @@ final class Paced {
         }
     }
 
-    /** As fast as it goes; returns operations a second. */
+    /** Runs at full speed and returns operations per second. */
     double unpaced(double seconds) throws Exception {
         return many(Long.MAX_VALUE, seconds);
     }
 
-    /** So many as fast as it goes, but for no longer than that; returns operations a second. */
+    /** Runs at full speed up to a count or time limit, and returns operations per second. */
     double many(long most, double seconds) throws Exception {
         long start = System.nanoTime();
         long length = (long) (seconds * 1e9);

@@ -11,9 +11,9 @@ import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 
 /**
- * How fast memory gives back what the peers store. A table with a slot of {@value #SLOT} bytes a key, in random order,
- * says where the record lies; the record is copied from a mapped file and its CRC32C computed. Of the second kind of
- * read, two that depend on each other, only the first bytes of slot and record are looked at.
+ * Measures the machine's read limit for the peers' data. A table with one {@value #SLOT}-byte slot per key, in random
+ * order, locates the record, which is copied from a mapped file and checksummed with CRC32C. A second variant makes two
+ * dependent reads that touch only the first bytes of the slot and the record.
  */
 final class ReadLimits {
     private static final int SLOT = 32;
@@ -37,7 +37,7 @@ final class ReadLimits {
         for (long i = 0; i < count; i++) {
             table.region(i).putLong(table.offset(i), Long.remainderUnsigned(Keys.mix(i), count));
         }
-        // As the peers are walked over before the clock runs: the first touch of a page may cost many reads.
+        // Warm up as for the peers, because first touching a page can cost as much as many reads.
         long sum = 0;
         for (long i = 0; i < count; i++) {
             sum += records.slot(i);
@@ -45,21 +45,23 @@ final class ReadLimits {
         consume(sum);
     }
 
-    /** Both kinds of read, one after the other, by some threads. */
-    static Figures reads(Context context, int threads) throws Exception {
+    /** Runs both read variants in turn, on several threads. */
+    static Results reads(Context context, int threads) throws Exception {
         ReadLimits limits = new ReadLimits(context);
         double seconds = context.seconds();
-        Crew.Done copies = Crew.run(threads, seconds / 2, seconds, thread -> limits.copies(context.seed() + thread));
-        Crew.Done looks = Crew.run(threads, seconds / 2, seconds, thread -> limits.looks(context.seed() + thread));
-        Figures figures = new Figures();
+        WorkerGroup.Done copies =
+                WorkerGroup.run(threads, seconds / 2, seconds, thread -> limits.copies(context.seed() + thread));
+        WorkerGroup.Done looks =
+                WorkerGroup.run(threads, seconds / 2, seconds, thread -> limits.looks(context.seed() + thread));
+        Results figures = new Results();
         figures.rate(looks.operations(), looks.nanos());
-        double twoReads = figures.all().get(Figures.RATE);
+        double twoReads = figures.all().get(Results.RATE);
         figures.rate(copies.operations(), copies.nanos()).set("twoReadsPerSecond", twoReads);
-        ProcessFigures.memory(figures);
+        ProcessStats.memory(figures);
         return figures;
     }
 
-    private Crew.Hand copies(long seed) {
+    private WorkerGroup.Worker copies(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         CRC32C crc = new CRC32C();
         return () -> {
@@ -77,7 +79,7 @@ final class ReadLimits {
         };
     }
 
-    private Crew.Hand looks(long seed) {
+    private WorkerGroup.Worker looks(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         return () -> {
             long sum = 0;
@@ -89,14 +91,14 @@ final class ReadLimits {
         };
     }
 
-    /** So that no compiler finds the reads to be of no use. */
+    /** Prevents dead code elimination of the reads. */
     private static void consume(long sum) {
         if (sum == Long.MIN_VALUE + 1) {
             Signals.say("");
         }
     }
 
-    /** Slots of one length, mapped in regions that none of them crosses. */
+    /** Fixed-length slots, mapped so that no slot crosses a region boundary. */
     private static final class Mapped {
         private final MappedByteBuffer[] regions;
         private final int length;
@@ -123,7 +125,7 @@ final class ReadLimits {
             }
         }
 
-        /** In pieces that the page cache keeps and maps as a whole: gets took half as long again with smaller ones. */
+        /** Writes in pieces that the page cache stores and maps as a unit; gets were 50% slower with smaller ones. */
         private static void fill(FileChannel channel, long size) throws IOException {
             byte[] random = new byte[2 << 20];
             new SplittableRandom(size).nextBytes(random);

@@ -5,7 +5,7 @@ import io.stave.compare.peer.Peer;
 import io.stave.compare.peer.Peers;
 import io.stave.compare.peer.Settings;
 import io.stave.compare.peer.Store;
-import io.stave.compare.peer.Way;
+import io.stave.compare.peer.WriteMethod;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -78,7 +78,7 @@ public final class RestartSteps {
     private void load() throws Exception {
         Store store = open(Mode.UNFORCED, false);
         long start = System.nanoTime();
-        Store.Bulk bulk = store.bulk(Way.BATCH, ascending);
+        Store.Bulk bulk = store.bulk(WriteMethod.BATCH, ascending);
         for (long i = 0; i < count; i++) {
             select(i);
             bulk.put(key, value);
@@ -125,7 +125,7 @@ public final class RestartSteps {
     private void overwrite() throws Exception {
         Store store = open(Mode.UNFORCED, false);
         awaitFullSpeed(store);
-        Store.Bulk bulk = store.bulk(Way.BATCH, false);
+        Store.Bulk bulk = store.bulk(WriteMethod.BATCH, false);
         long start = System.nanoTime();
         boolean announced = false;
         while (true) {

@@ -2,25 +2,25 @@ package io.stave.compare.work;
 
 import java.io.PrintStream;
 
-/** What a process of a work says to whoever started it: lines on standard output, which libraries must not write to. */
+/** The protocol from a workload process to its parent: lines on standard output, which libraries must not write to. */
 public final class Signals {
-    /** How the line with the result begins. */
+    /** The prefix of the result line. */
     public static final String RESULT = "RESULT ";
 
     /** The line that says that a process may be killed now. */
-    public static final String READY = DoomedWork.READY;
+    public static final String READY = KilledWorkload.READY;
 
     private static PrintStream out = System.out;
 
     private Signals() {}
 
-    /** Keeps standard output for signals; what else is printed goes to standard error from now on. */
+    /** Reserves standard output for signals and redirects all other output to standard error. */
     public static void own() {
         out = System.out;
         System.setOut(System.err);
     }
 
-    /** Says a line. */
+    /** Sends a line to the parent. */
     public static void say(String line) {
         out.println(line);
         out.flush();

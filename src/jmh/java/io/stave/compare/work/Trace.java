@@ -12,8 +12,8 @@ import site.ycsb.measurements.Measurements;
 import site.ycsb.workloads.CoreWorkload;
 
 /**
- * Operations as the core workload of YCSB chooses them, recorded before the clock runs: building its keys and values
- * would take longer than many an operation, and would level the peers.
+ * A sequence of YCSB core workload operations, recorded before timing starts. Generating YCSB's keys and values takes
+ * longer than many operations, and would hide the differences between peers.
  */
 final class Trace {
     static final int READ = 0;
@@ -42,7 +42,7 @@ final class Trace {
         return operations[at] >> KIND_BITS;
     }
 
-    /** One trace for each thread. All are drawn from the same workload, in turn, as YCSB's threads share theirs. */
+    /** Records one trace per thread, drawing round-robin from one shared workload as YCSB's threads do. */
     static Trace[] record(Properties workload, long keys, int threads, int length) throws WorkloadException {
         Properties properties = new Properties();
         properties.putAll(workload);
@@ -70,7 +70,7 @@ final class Trace {
         return traces;
     }
 
-    /** A database that notes what is asked of it. */
+    /** A database that records the requested operations. */
     private static final class Recorder extends DB {
         private int kinds;
         private long number;

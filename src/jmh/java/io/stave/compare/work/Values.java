@@ -7,9 +7,9 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 
 /**
- * The values: all of one length, the same for every peer, and they do not compress. Each begins with its key's number
- * and a revision; the rest is a piece of random bytes, which those two choose. So a value can be checked without
- * knowing what was written last.
+ * Generates incompressible fixed-length values, the same for every peer. Each starts with its key's number and a
+ * revision, which select the random bytes that follow. A value can therefore be verified without knowing what was
+ * written last.
  */
 final class Values {
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -21,7 +21,7 @@ final class Values {
 
     Values(long seed, int length) {
         if (length < HEADER) {
-            throw new IllegalArgumentException("values have at least " + HEADER + " bytes: " + length);
+            throw new IllegalArgumentException("value length must be at least " + HEADER + " bytes, got " + length);
         }
         this.length = length;
         pool = new byte[POOL];
@@ -38,7 +38,7 @@ final class Values {
         System.arraycopy(pool, offset(number, revision), value, HEADER, length - HEADER);
     }
 
-    /** What every get is checked for while the clock runs: the length and whose value it is. */
+    /** The cheap check for timed gets: the length and the key number. */
     boolean belongs(byte[] value, long number) {
         return value != null && value.length == length && (long) LONG.get(value, 0) == number;
     }
@@ -56,10 +56,7 @@ final class Values {
         return (long) LONG.get(value, Long.BYTES);
     }
 
-    /**
-     * Values of numbers that follow each other lie side by side: a load is to measure the peer, not this machine's way
-     * to random memory.
-     */
+    /** Values of consecutive numbers are adjacent, so that a load measures the peer and not random memory access. */
     private int offset(long number, long revision) {
         return (int) Long.remainderUnsigned(number * length + Keys.mix(revision), POOL - length);
     }

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.HdrHistogram.Histogram;
 
-/** How fast the file system takes the bytes that the peers write, in the plainest way there is. */
+/** Measures the file system's write limit for the peers' data, using the simplest possible I/O. */
 final class WriteLimits {
     private static final int PIECE = 64 << 10;
     private static final String FILE = "limit";
@@ -17,10 +17,10 @@ final class WriteLimits {
     private WriteLimits() {}
 
     /**
-     * Keys and values of a load, made as for the peers, through one channel in pieces of {@value #PIECE} bytes;
-     * rehearsed as for them.
+     * Writes the keys and values of a load through one channel in pieces of {@value #PIECE} bytes. They are generated
+     * and warmed up as for the peers.
      */
-    static Figures sequential(Context context) throws IOException, InterruptedException {
+    static Results sequential(Context context) throws IOException, InterruptedException {
         try (FileChannel channel = create(context.directory())) {
             write(context, channel, context.seconds());
         }
@@ -29,11 +29,11 @@ final class WriteLimits {
         try (FileChannel channel = create(context.directory())) {
             long start = System.nanoTime();
             write(context, channel, Double.POSITIVE_INFINITY);
-            return new Figures().rate(context.keyCount(), System.nanoTime() - start);
+            return new Results().rate(context.keyCount(), System.nanoTime() - start);
         }
     }
 
-    /** Writes all keys, or those that there is time for. */
+    /** Writes all keys, or as many as fit in the time limit. */
     private static void write(Context context, FileChannel channel, double seconds) throws IOException {
         Values values = context.values();
         Keys keys = new Keys(false);
@@ -55,11 +55,8 @@ final class WriteLimits {
         drain(channel, piece);
     }
 
-    /**
-     * Appends so many records at a time, and fdatasync, in a file filled with zeros before; from its end on again from
-     * its start.
-     */
-    static Figures forced(Context context, int records) throws IOException {
+    /** Appends {@code records} records per fdatasync to a zero-filled file, wrapping around at its end. */
+    static Results forced(Context context, int records) throws IOException {
         int record = Keys.BYTES + context.valueBytes();
         ByteBuffer piece = ByteBuffer.allocateDirect(records * record);
         Histogram histogram = new Histogram(2);
@@ -68,7 +65,7 @@ final class WriteLimits {
             force(channel, piece, context.seconds() / 2, new Histogram(2));
             long start = System.nanoTime();
             force(channel, piece, context.seconds(), histogram);
-            return new Figures()
+            return new Results()
                     .rate(histogram.getTotalCount() * records, System.nanoTime() - start)
                     .latency("force", histogram);
         }

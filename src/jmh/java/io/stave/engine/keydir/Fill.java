@@ -1,6 +1,6 @@
 package io.stave.engine.keydir;
 
-/** Fingerprints without the cost of hashing keys. */
+/** Generates fingerprints without the cost of hashing keys. */
 final class Fill {
 
     private Fill() {}

@@ -20,7 +20,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What one call costs. Keys are chosen at random, so a keydir that is larger than the caches shows what memory costs.
+ * Measures single keydir operations. Keys are random, so a keydir larger than the CPU caches shows the cost of memory
+ * access.
  *
  * <p>Run: {@code java -cp target/test-classes:target/classes:... org.openjdk.jmh.Main KeydirBenchmark}.
  */
@@ -41,9 +42,9 @@ public class KeydirBenchmark {
     private ByteBuffer yardstick;
     private int yardstickLength;
 
-    /** What each thread has of its own. */
+    /** Per-thread state. */
     @State(Scope.Thread)
-    public static class Mine {
+    public static class ThreadState {
         final Location location = new Location();
     }
 
@@ -70,7 +71,7 @@ public class KeydirBenchmark {
         memory.close();
     }
 
-    /** One word at a random place in as much memory as the tables have: the yardstick for the others. */
+    /** The baseline: reads one random word from a region as large as the tables. */
     @Benchmark
     public long oneRandomRead() {
         return yardstick.getLong(
@@ -78,26 +79,26 @@ public class KeydirBenchmark {
     }
 
     @Benchmark
-    public boolean hit(Mine mine) {
+    public boolean hit(ThreadState mine) {
         int i = ThreadLocalRandom.current().nextInt(count);
         return keydir.find(Fill.high(i), i, mine.location);
     }
 
     @Benchmark
-    public boolean miss(Mine mine) {
+    public boolean miss(ThreadState mine) {
         int i = ThreadLocalRandom.current().nextInt(count);
         return keydir.find(Fill.high(~i), i, mine.location);
     }
 
     @Benchmark
-    public boolean overwrite(Mine mine) {
+    public boolean overwrite(ThreadState mine) {
         int i = ThreadLocalRandom.current().nextInt(count);
         return keydir.put(Fill.high(i), i, i, i, 100, 0, mine.location);
     }
 
     /** Removes a key and puts it back: slots move both ways. */
     @Benchmark
-    public boolean removeAndInsert(Mine mine) {
+    public boolean removeAndInsert(ThreadState mine) {
         int i = ThreadLocalRandom.current().nextInt(count);
         keydir.remove(Fill.high(i), i, mine.location);
         return keydir.put(Fill.high(i), i, i, i, 100, 0, mine.location);
@@ -106,29 +107,29 @@ public class KeydirBenchmark {
     @Benchmark
     @Group("readBesideWriter")
     @GroupThreads(1)
-    public boolean besideRead(Mine mine) {
+    public boolean besideRead(ThreadState mine) {
         return hit(mine);
     }
 
     @Benchmark
     @Group("readBesideWriter")
     @GroupThreads(1)
-    public boolean besideWrite(Mine mine) {
+    public boolean besideWrite(ThreadState mine) {
         return removeAndInsert(mine);
     }
 
-    /** One thread overwrites one key without a break, the other reads that key. */
+    /** One thread continuously overwrites a key while the other reads it. */
     @Benchmark
     @Group("hotKey")
     @GroupThreads(1)
-    public boolean hotRead(Mine mine) {
+    public boolean hotRead(ThreadState mine) {
         return keydir.find(Fill.high(1), 1, mine.location);
     }
 
     @Benchmark
     @Group("hotKey")
     @GroupThreads(1)
-    public boolean hotWrite(Mine mine) {
+    public boolean hotWrite(ThreadState mine) {
         return keydir.put(Fill.high(1), 1, 1, 1, 100, 0, mine.location);
     }
 }

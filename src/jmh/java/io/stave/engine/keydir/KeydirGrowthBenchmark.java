@@ -16,7 +16,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What growing costs, to the writer who fills a keydir and to a reader beside it (I11). */
+/** Measures the cost of keydir growth to the writer and to a concurrent reader (I11). */
 @State(Scope.Benchmark)
 @Fork(1)
 public class KeydirGrowthBenchmark {
@@ -56,7 +56,7 @@ public class KeydirGrowthBenchmark {
         return keydir.count();
     }
 
-    /** Ten million offers, a tenth of them newer records of a key that is there, and the finish. */
+    /** Ten million offers, 10% of them newer records for existing keys, followed by the finish step. */
     @Benchmark
     @BenchmarkMode(Mode.SingleShotTime)
     @OutputTimeUnit(TimeUnit.MILLISECONDS)
@@ -75,7 +75,7 @@ public class KeydirGrowthBenchmark {
         }
     }
 
-    /** Finds keys that are there, while {@link #grow} fills the keydir from nothing to ten million keys. */
+    /** Looks up existing keys while {@link #grow} fills the keydir from empty to ten million keys. */
     @Benchmark
     @BenchmarkMode(Mode.SampleTime)
     @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -89,7 +89,7 @@ public class KeydirGrowthBenchmark {
         }
     }
 
-    /** The writer beside {@link #read}. */
+    /** The writer that runs concurrently with {@link #read}. */
     @Benchmark
     @BenchmarkMode(Mode.SampleTime)
     @OutputTimeUnit(TimeUnit.NANOSECONDS)

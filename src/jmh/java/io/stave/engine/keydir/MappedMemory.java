@@ -11,8 +11,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Table memory as the store has it: private mappings of an unlinked sparse file. Retired tables are left to the
- * collector.
+ * Table memory as the store allocates it: private mappings of an unlinked sparse file. Retired tables are left to the
+ * garbage collector.
  */
 final class MappedMemory implements TableMemory, AutoCloseable {
 

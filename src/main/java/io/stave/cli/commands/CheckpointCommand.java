@@ -2,8 +2,8 @@ package io.stave.cli.commands;
 
 import io.stave.CheckpointReport;
 import io.stave.Stave;
-import io.stave.cli.common.Inspection;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.common.ReportingCommand;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
@@ -16,38 +16,34 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code stave checkpoint}: makes a backup of a store. */
+/** {@code stave checkpoint}: backs up a store. */
 @Command(
         name = "checkpoint",
-        header = "Make a backup of a store in another directory.",
+        header = "Back up a store to another directory.",
         description = {
             "",
-            "Uses hard links where the file system can, else copies, and verifies the copies. Linked"
-                    + " files are the store's own: chown and chmod change them in both places. If the directory holds an"
-                    + " earlier checkpoint of the store, only new files are added. Takes the lock of the store: exits with 4 if another process has it open for writing. That process can make"
-                    + " a checkpoint itself while it writes, with Stave.checkpoint.",
+            "Hard-links files where the file system allows it; otherwise copies them and verifies the copies. Linked files are shared with the store, so chown and chmod affect both. If the directory holds an earlier checkpoint of the store, only new files are added. Takes the store's lock, and exits with 4 if another process has the store open for writing. That process can call Stave.checkpoint itself without pausing writes.",
             ""
         },
         footer = {"", "Example:", "  stave checkpoint my-store /backup/my-store"})
-public final class CheckpointCommand extends Inspection<CheckpointReport> {
+public final class CheckpointCommand extends ReportingCommand<CheckpointReport> {
 
-    @Parameters(index = "1", paramLabel = "DIRECTORY", description = "Where to write it. Created if it does not exist.")
+    @Parameters(index = "1", paramLabel = "DIRECTORY", description = "The destination. Created if it does not exist.")
     private @Nullable Path directory;
 
     @Option(
             names = "--copy",
-            description = "Copy what could be linked, so that owner and permissions of the checkpoint are its own.")
+            description = "Copy files instead of linking them, so the checkpoint has its own owner and permissions.")
     private boolean copy;
 
-    /** Writes to a terminal. */
     public CheckpointCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected CheckpointReport find(Progress progress) {
-        Path target = Objects.requireNonNull(directory, "picocli sees to it");
-        try (Stave store = openForUpkeep(progress)) {
+    protected CheckpointReport find(ProgressReporter progress) {
+        Path target = Objects.requireNonNull(directory, "set by picocli");
+        try (Stave store = openForMaintenance(progress)) {
             progress.begin("taking a checkpoint in " + target);
             return copy ? store.checkpointCopy(target) : store.checkpoint(target);
         } catch (IllegalArgumentException e) {
@@ -57,11 +53,11 @@ public final class CheckpointCommand extends Inspection<CheckpointReport> {
 
     @Override
     protected void show(CheckpointReport report, ReportPrinter printer) {
-        tell(report, printer);
+        printReport(report, printer);
     }
 
-    /** Shows what was brought to where. */
-    static void tell(CheckpointReport report, ReportPrinter printer) {
+    /** Prints the destination and how many files were linked or copied. */
+    static void printReport(CheckpointReport report, ReportPrinter printer) {
         Style style = printer.style();
         printer.line(
                 style.good(style.tick()) + " " + Text.safe(report.directory().toString()) + " holds "
@@ -73,7 +69,7 @@ public final class CheckpointCommand extends Inspection<CheckpointReport> {
                 + Units.duration(report.duration()));
         if (report.linked() > 0) {
             printer.line(
-                    "Linked files are the store's own: chown or chmod here changes them there too; --copy avoids that.");
+                    "Linked files are shared with the store, so chown and chmod affect both. Use --copy to avoid this.");
         }
     }
 }

@@ -5,7 +5,7 @@ import io.stave.cli.common.CommandException;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.inspect.StoreView;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
@@ -39,14 +39,13 @@ public final class HintRebuildCommand extends StoreCommand {
     @Parameters(index = "1", arity = "0..1", paramLabel = "SEGMENT", description = SEGMENT)
     private @Nullable String segment;
 
-    /** Writes to a terminal. */
     public HintRebuildCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected int run(Progress progress) throws IOException {
-        refuseFileAlone(segment);
+    protected int run(ProgressReporter progress) throws IOException {
+        rejectStandaloneFile(segment);
         int exitCode = ExitCode.OK;
         try (HintRebuild rebuild = HintRebuild.open(store())) {
             for (long id : ids(segmentName(segment))) {

@@ -5,53 +5,50 @@ import io.stave.MergeReport;
 import io.stave.ReadOnlyStave;
 import io.stave.SegmentStats;
 import io.stave.Stave;
-import io.stave.cli.common.Inspection;
+import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.Bars;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
-import io.stave.cli.terminal.Table;
 import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.segment.SegmentNames;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code stave merge}: frees the space of garbage, or shows how much that would be. */
+/** {@code stave merge}: reclaims the space used by garbage, or reports how much could be reclaimed. */
 @Command(
         name = "merge",
-        header = "Free the disk space of overwritten, deleted and expired data.",
+        header = "Reclaim disk space from overwritten, deleted and expired data.",
         description = {
             "",
             "Copies the live records out of every segment that contains garbage, then deletes the"
-                    + " segment. A store that is open for writing does this in the background when 23 %% of its"
-                    + " sealed segments is garbage; this command removes all of it. Takes the lock of the store:"
-                    + " exits with 4 if another process has it open for writing. With --dry-run it takes no lock.",
+                    + " segment (other stores call this compaction). A store that is open for writing merges in the background once 23%% of its sealed segments is garbage; this command removes all garbage. Takes the store's lock, and exits with 4 if another process has the store open for writing. --dry-run takes no lock.",
             ""
         },
         footer = {"", "Examples:", "  stave merge --dry-run my-store", "  stave merge my-store"})
-public final class MergeCommand extends Inspection<MergeCommand.Outcome> {
+public final class MergeCommand extends ReportingCommand<MergeCommand.Outcome> {
 
-    private static final int BAR = 24;
+    private static final int BAR_WIDTH = 24;
 
     @Option(names = "--dry-run", description = "Show what a merge would free, and change nothing.")
     private boolean dryRun;
 
-    /** Writes to a terminal. */
     public MergeCommand(Terminal terminal) {
         super(terminal);
     }
 
     /**
-     * What a merge would do, or has done.
+     * The result of a merge or a dry run.
      *
-     * @param plan what it would do; null if it was done
-     * @param done what it has done; null if it was not
+     * @param plan what a merge would do; null unless this is a dry run
+     * @param done what the merge did; null for a dry run
      */
     public record Outcome(
-            @Nullable MergePlan plan, @Nullable MergeReport done) implements Verdict {
+            @Nullable MergePlan plan, @Nullable MergeReport done) implements HasExitCode {
 
         @Override
         public int exitCode() {
@@ -66,14 +63,14 @@ public final class MergeCommand extends Inspection<MergeCommand.Outcome> {
     }
 
     @Override
-    protected Outcome find(Progress progress) {
+    protected Outcome find(ProgressReporter progress) {
         if (dryRun) {
             try (ReadOnlyStave store = openReadOnly(progress)) {
-                progress.begin("looking for what has expired");
+                progress.begin("looking for expired entries");
                 return new Outcome(store.planMerge(), null);
             }
         }
-        try (Stave store = openForUpkeep(progress)) {
+        try (Stave store = openForMaintenance(progress)) {
             progress.begin("merging");
             return new Outcome(null, store.merge());
         }
@@ -97,14 +94,14 @@ public final class MergeCommand extends Inspection<MergeCommand.Outcome> {
             printer.line("a merge would free " + style.bold(Units.bytes(plan.reclaimableBytes())) + ", and copy "
                     + Units.bytes(plan.liveBytes()));
         }
-        Table table = new Table(">segment", "live and garbage", ">bytes", ">live", ">garbage", ">tombstones");
+        TextTable table = new TextTable(">segment", "live and garbage", ">bytes", ">live", ">garbage", ">tombstones");
         long scale =
                 plan.inputs().stream().mapToLong(SegmentStats::length).max().orElse(1);
         for (SegmentStats input : plan.inputs()) {
             long dead = input.deadBytes() + input.tombstoneBytes();
             table.row(
                     Long.toString(input.id()),
-                    Bars.parts(input.liveBytes(), dead, scale, BAR, style),
+                    Bars.parts(input.liveBytes(), dead, scale, BAR_WIDTH, style),
                     Units.bytes(input.length()),
                     Units.bytes(input.liveBytes()),
                     Units.bytes(input.deadBytes()),
@@ -112,7 +109,7 @@ public final class MergeCommand extends Inspection<MergeCommand.Outcome> {
         }
         printer.table(table);
         for (MergePlan.Exclusion exclusion : plan.excluded()) {
-            printer.line(style.dim(exclusion.fileName() + " is left out: " + exclusion.reason()));
+            printer.line(style.dim(exclusion.fileName() + " is skipped: " + exclusion.reason()));
         }
     }
 

@@ -1,10 +1,10 @@
 package io.stave.cli.commands;
 
 import io.stave.Stave;
-import io.stave.cli.common.ByteForm;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
-import io.stave.cli.common.Inspection;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.common.ReportingCommand;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
@@ -31,16 +31,14 @@ import picocli.CommandLine.Option;
                     + " the hint names them. A key whose newest record is lost no longer exists afterwards. If no"
                     + " hint names the lost records, an older or deleted value may reappear.",
             "",
-            "An incomplete write at the end of the log, as a crash leaves it, is not damage: every open"
-                    + " removes it. A damaged MANIFEST cannot be repaired: restore it from a backup. Takes the lock"
-                    + " of the store: exits with 4 if another process has it open for writing. With --dry-run it"
-                    + " takes no lock.",
+            "A torn write left at the end of the log by a crash is not damage: opening the store truncates it. A damaged MANIFEST cannot be repaired: restore it from a backup. Takes the lock"
+                    + " of the store, and exits with 4 if another process has it open for writing. --dry-run takes no lock.",
             ""
         },
         footer = {"", "Examples:", "  stave repair --dry-run my-store", "  stave repair my-store"})
-public final class RepairCommand extends Inspection<RepairCommand.Findings> {
+public final class RepairCommand extends ReportingCommand<RepairCommand.Findings> {
 
-    private static final int MOST_KEYS = 50;
+    private static final int MAX_KEYS_SHOWN = 50;
 
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
@@ -49,12 +47,12 @@ public final class RepairCommand extends Inspection<RepairCommand.Findings> {
     private boolean dryRun;
 
     /**
-     * What a repair does, or would do.
+     * The result of a repair or a dry run.
      *
-     * @param store the directory
-     * @param done whether it was done
+     * @param store the store directory
+     * @param done whether the repair was performed
      * @param segments the damaged segments
-     * @param keys how many keys the store has now; null if nothing was done
+     * @param keys the number of keys after the repair; null if none was performed
      */
     public record Findings(
             String store,
@@ -65,13 +63,13 @@ public final class RepairCommand extends Inspection<RepairCommand.Findings> {
         /**
          * A damaged segment.
          *
-         * @param file its file
-         * @param reason what is wrong with it
-         * @param kept how many records of it are kept
-         * @param lost the parts that do not verify
-         * @param cut what lies behind a tear and was never known to be durable, which an open would cut off, too; null
-         *     if nothing does
-         * @param records the records in the lost parts, as far as a hint names them; null if none does
+         * @param file the file name
+         * @param reason a description of the damage
+         * @param kept the number of records salvaged
+         * @param lost the byte ranges that fail verification
+         * @param cut the torn tail, which was never known to be durable and which opening the store would also
+         *     truncate; null if there is none
+         * @param records the records in the lost ranges according to the hint; null if no hint lists them
          */
         public record Segment(
                 String file,
@@ -81,17 +79,16 @@ public final class RepairCommand extends Inspection<RepairCommand.Findings> {
                 Damage.@Nullable Range cut,
                 @Nullable List<Key> records) {}
 
-        /** A record in them. Of a tombstone nothing is lost: it is made again. */
+        /** A record in a lost range. Tombstones are not lost, because the repair recreates them. */
         public record Key(String key, long version, long offset, boolean tombstone) {}
     }
 
-    /** Writes to a terminal. */
     public RepairCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected Findings find(Progress progress) throws IOException {
+    protected Findings find(ProgressReporter progress) throws IOException {
         progress.begin("reading every segment");
         if (dryRun) {
             return findings(Repair.plan(store()), null);
@@ -100,14 +97,14 @@ public final class RepairCommand extends Inspection<RepairCommand.Findings> {
         if (plan.isEmpty()) {
             return findings(plan, null);
         }
-        // To prove that it opens, and to leave it with hints.
-        try (Stave store = openForUpkeep(progress)) {
+        // Open the store to prove that it can be opened, and to write its hints.
+        try (Stave store = openForMaintenance(progress)) {
             return findings(plan, store.stats().keys());
         }
     }
 
-    /** What it is going to do stands on the error stream before it does it. */
-    private void announce(RepairPlan plan, Progress progress) {
+    /** Prints the plan to standard error before it is executed. */
+    private void announce(RepairPlan plan, ProgressReporter progress) {
         for (Damage damage : plan.damages()) {
             progress.step(Text.safe("repairing " + damage.file() + ", " + damage.reason()));
         }
@@ -122,7 +119,7 @@ public final class RepairCommand extends Inspection<RepairCommand.Findings> {
     }
 
     private Findings.Segment segment(Damage damage) {
-        ByteForm form = bytes.form();
+        ByteEncoding form = bytes.form();
         List<Damage.LostRecord> records = damage.records();
         return new Findings.Segment(
                 damage.file(),
@@ -142,7 +139,7 @@ public final class RepairCommand extends Inspection<RepairCommand.Findings> {
     protected void show(Findings found, ReportPrinter printer) {
         Style style = printer.style();
         if (found.segments().isEmpty()) {
-            printer.line(style.good(style.tick()) + " nothing to repair: what was once durable verifies");
+            printer.line(style.good(style.tick()) + " nothing to repair: all durable data is intact");
             return;
         }
         for (Findings.Segment segment : found.segments()) {
@@ -155,17 +152,18 @@ public final class RepairCommand extends Inspection<RepairCommand.Findings> {
             if (segment.cut() != null) {
                 printer.line(
                         "cut off",
-                        bytes(segment.cut()) + ": torn, and never known to be durable; an open cuts it off, too");
+                        bytes(segment.cut())
+                                + ": torn tail, never known to be durable; opening the store also truncates it");
             }
             keys(segment, printer);
         }
         printer.heading(found.done() ? "repaired" : "a repair would do this; nothing was changed");
         printer.line(
                 found.done()
-                        ? style.good(style.tick()) + " the store opens for writing again, with "
+                        ? style.good(style.tick()) + " the store is writable again, with "
                                 + Units.counted(found.keys() == null ? 0 : found.keys(), "key")
                                 + "; the damaged files are in " + Text.safe(found.store()) + "/" + Repair.QUARANTINE
-                        : "the damaged files would go to " + Text.safe(found.store()) + "/" + Repair.QUARANTINE);
+                        : "the damaged files would be copied to " + Text.safe(found.store()) + "/" + Repair.QUARANTINE);
     }
 
     private static String bytes(Damage.Range range) {
@@ -176,10 +174,10 @@ public final class RepairCommand extends Inspection<RepairCommand.Findings> {
     private static void keys(Findings.Segment segment, ReportPrinter printer) {
         List<Findings.Key> keys = segment.records();
         if (keys == null) {
-            printer.line("keys", "no hint names them; an older value of a lost key, or a deleted one, may be back");
+            printer.line("keys", "unknown (no hint lists them); older or deleted values may reappear");
             return;
         }
-        for (Findings.Key key : keys.subList(0, Math.min(MOST_KEYS, keys.size()))) {
+        for (Findings.Key key : keys.subList(0, Math.min(MAX_KEYS_SHOWN, keys.size()))) {
             printer.line(
                     key.tombstone() ? "restored" : "lost key",
                     key.key()
@@ -189,11 +187,11 @@ public final class RepairCommand extends Inspection<RepairCommand.Findings> {
                                                     ? ", a tombstone"
                                                     : ": lost, unless it was overwritten since")));
         }
-        if (keys.size() > MOST_KEYS) {
-            printer.line("", "and " + Units.count(keys.size() - MOST_KEYS) + " more: --json names all");
+        if (keys.size() > MAX_KEYS_SHOWN) {
+            printer.line("", "and " + Units.count(keys.size() - MAX_KEYS_SHOWN) + " more: --json lists them all");
         }
         if (keys.isEmpty() && !segment.lost().isEmpty()) {
-            printer.line("keys", "none: what is lost had been overwritten or deleted in the same segment");
+            printer.line("keys", "none: the lost records had been overwritten or deleted in the same segment");
         }
     }
 }

@@ -2,8 +2,8 @@ package io.stave.cli.commands;
 
 import io.stave.CheckpointReport;
 import io.stave.Stave;
-import io.stave.cli.common.Inspection;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.common.ReportingCommand;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
 import java.nio.file.Path;
@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code stave restore}: makes a new store from a checkpoint. */
+/** {@code stave restore}: creates a store from a checkpoint. */
 @Command(
         name = "restore",
-        header = "Make a new store from a checkpoint.",
+        header = "Create a new store from a checkpoint.",
         description = {
             "",
             "Verifies every record of the checkpoint, copies it, and verifies the copy. If the checkpoint"
@@ -24,25 +24,24 @@ import picocli.CommandLine.Parameters;
             ""
         },
         footer = {"", "Example:", "  stave restore /backup/my-store restored"})
-public final class RestoreCommand extends Inspection<CheckpointReport> {
+public final class RestoreCommand extends ReportingCommand<CheckpointReport> {
 
     @Parameters(
             index = "1",
             paramLabel = "DIRECTORY",
-            description = "Where to make the store. Created if it does not exist; must not hold a store.")
+            description = "The destination. Created if it does not exist; must not already contain a store.")
     private @Nullable Path directory;
 
-    /** Writes to a terminal. */
     public RestoreCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected CheckpointReport find(Progress progress) {
+    protected CheckpointReport find(ProgressReporter progress) {
         Path checkpoint = store();
         progress.begin("verifying " + checkpoint + " and copying it");
         try {
-            return Stave.restore(checkpoint, Objects.requireNonNull(directory, "picocli sees to it"));
+            return Stave.restore(checkpoint, Objects.requireNonNull(directory, "set by picocli"));
         } catch (IllegalArgumentException e) {
             throw usage(String.valueOf(e.getMessage()));
         }
@@ -50,6 +49,6 @@ public final class RestoreCommand extends Inspection<CheckpointReport> {
 
     @Override
     protected void show(CheckpointReport report, ReportPrinter printer) {
-        CheckpointCommand.tell(report, printer);
+        CheckpointCommand.printReport(report, printer);
     }
 }

@@ -1,4 +1,4 @@
-/** The commands that change a store's files, holding its lock: merge, hint rebuild, repair. */
+/** Maintenance commands: merge, hint rebuild, repair, checkpoint and restore. */
 @NullMarked
 package io.stave.cli.commands;
 

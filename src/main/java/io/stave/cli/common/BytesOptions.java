@@ -4,13 +4,13 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Option;
 
-/** The options that say how keys and values are written and shown. */
+/** The options that select the encoding of keys and values. */
 public final class BytesOptions {
 
     @ArgGroup
     private @Nullable Choice choice;
 
-    /** At most one of these. */
+    /** The mutually exclusive options. */
     static final class Choice {
         @Option(
                 names = "--utf8",
@@ -24,13 +24,12 @@ public final class BytesOptions {
         @Option(names = "--base64", description = "Keys and values are in base64.")
         private boolean base64;
 
-        private ByteForm form() {
-            return utf8 ? ByteForm.UTF8 : hex ? ByteForm.HEX : base64 ? ByteForm.BASE64 : ByteForm.AUTO;
+        private ByteEncoding form() {
+            return utf8 ? ByteEncoding.UTF8 : hex ? ByteEncoding.HEX : base64 ? ByteEncoding.BASE64 : ByteEncoding.AUTO;
         }
     }
 
-    /** What was chosen. */
-    public ByteForm form() {
-        return choice == null ? ByteForm.AUTO : choice.form();
+    public ByteEncoding form() {
+        return choice == null ? ByteEncoding.AUTO : choice.form();
     }
 }

@@ -7,7 +7,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** A command that is a family of others, and does nothing itself. */
+/** Base class for commands that only group subcommands. */
 public abstract class CommandGroup implements Runnable {
 
     @Spec
@@ -22,6 +22,6 @@ public abstract class CommandGroup implements Runnable {
     @Override
     public final void run() {
         throw new ParameterException(
-                Objects.requireNonNull(spec, "picocli sees to it").commandLine(), "no command given");
+                Objects.requireNonNull(spec, "set by picocli").commandLine(), "no command given");
     }
 }

@@ -4,25 +4,22 @@ import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Spans of time as they are written on a command line: {@code 500ms}, {@code 90s}, {@code 15m}, {@code 12h},
- * {@code 7d}.
- */
+/** Parses command-line durations such as {@code 500ms}, {@code 90s}, {@code 15m}, {@code 12h} and {@code 7d}. */
 public final class Durations {
 
-    private static final Pattern FORM = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
+    private static final Pattern SYNTAX = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
 
     private Durations() {}
 
     /**
-     * Reads one.
+     * Parses a duration.
      *
-     * @throws IllegalArgumentException if it is none, or no time at all
+     * @throws IllegalArgumentException if it is malformed or zero
      */
     public static Duration parse(String text) {
-        Matcher form = FORM.matcher(text);
+        Matcher form = SYNTAX.matcher(text);
         if (!form.matches()) {
-            throw new IllegalArgumentException("not a time like 500ms, 90s, 15m, 12h or 7d: " + text);
+            throw new IllegalArgumentException("not a duration like 500ms, 90s, 15m, 12h or 7d: " + text);
         }
         long count = Long.parseLong(form.group(1));
         Duration duration =
@@ -34,7 +31,7 @@ public final class Durations {
                     default -> Duration.ofDays(count);
                 };
         if (duration.isZero()) {
-            throw new IllegalArgumentException("more than no time is needed: " + text);
+            throw new IllegalArgumentException("duration must be positive: " + text);
         }
         return duration;
     }

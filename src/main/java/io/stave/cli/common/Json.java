@@ -22,27 +22,27 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records as JSON: each component by its name, enums in lower case, what has another type as its text. The first field
- * of a document is the version of the schema, which changes when a name changes its meaning; new names may come at any
- * time.
+ * Serializes records as JSON: components by name, enums in lower case, and unknown types as strings.
+ *
+ * <p>The first field of a document is the schema version. It changes only when an existing field changes meaning; new
+ * fields may be added at any time.
  */
 public final class Json {
 
-    /** A component that is left out where it is null: most stores have nothing of the kind. */
+    /** Marks a component that is omitted when null, because it does not apply to most stores. */
     @Retention(RetentionPolicy.RUNTIME)
     @Target(ElementType.RECORD_COMPONENT)
     public @interface OmitIfNull {}
 
-    /** The version of the schema. */
+    /** The schema version. */
     public static final int SCHEMA = 1;
 
-    /** A value is at most 16 MiB, and as base64 a third longer. */
-    private static final int LONGEST_STRING = 32 * 1024 * 1024;
+    /** Fits a 16 MiB value, which base64 expands by a third. */
+    private static final int MAX_STRING_LENGTH = 32 * 1024 * 1024;
 
-    /** Makes generators and parsers. */
     public static final JsonFactory FACTORY = JsonFactory.builder()
             .streamReadConstraints(StreamReadConstraints.builder()
-                    .maxStringLength(LONGEST_STRING)
+                    .maxStringLength(MAX_STRING_LENGTH)
                     .maxNameLength(Stave.MAX_KEY_LENGTH)
                     .build())
             .disable(com.fasterxml.jackson.core.StreamWriteFeature.AUTO_CLOSE_TARGET)
@@ -51,7 +51,7 @@ public final class Json {
 
     private Json() {}
 
-    /** Prints a document made of one record. */
+    /** Pretty-prints a record as a JSON document. */
     public static void print(Record findings, OutputStream out) throws IOException {
         try (JsonGenerator json = FACTORY.createGenerator(out)) {
             json.setPrettyPrinter(new DefaultPrettyPrinter());
@@ -60,7 +60,7 @@ public final class Json {
         }
     }
 
-    /** Returns a document made of one record, in one line. */
+    /** Returns a record as a single-line JSON document. */
     public static String line(Record findings) {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = FACTORY.createGenerator(text)) {
@@ -78,7 +78,7 @@ public final class Json {
         json.writeEndObject();
     }
 
-    /** Writes the components of a record into an object that has begun. */
+    /** Writes a record's components into the currently open object. */
     private static void fields(Record record, JsonGenerator json) throws IOException {
         for (RecordComponent component : record.getClass().getRecordComponents()) {
             Object value = component(component, record);
@@ -89,7 +89,7 @@ public final class Json {
         }
     }
 
-    /** Writes a value: a record, a list, a map, or what stands for itself. */
+    /** Writes a record, collection, map or scalar. */
     public static void value(@Nullable Object value, JsonGenerator json) throws IOException {
         if (value == null) {
             json.writeNull();
@@ -123,7 +123,7 @@ public final class Json {
         }
     }
 
-    /** The value of a component of a public record. */
+    /** Reads a component of a public record. */
     public static @Nullable Object component(RecordComponent component, Record record) {
         try {
             return component.getAccessor().invoke(record);

@@ -7,13 +7,12 @@ import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
 
-/** Is shown records, reports on the error stream what had to be left out, and remembers that it did. */
+/** A record visitor that reports skipped damage on standard error and reflects it in the exit code. */
 public abstract class ReportingVisitor implements StoredRecord.Visitor {
 
     private final Terminal terminal;
     private long damages;
 
-    /** Reports to a terminal. */
     protected ReportingVisitor(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -23,16 +22,15 @@ public abstract class ReportingVisitor implements StoredRecord.Visitor {
         report(damage, Units.counted(bytesLeftOut, "byte"));
     }
 
-    /** Reports damage, and what it keeps from being shown. */
+    /** Reports damage and what was skipped because of it. */
     protected final void report(CorruptionException damage, String leftOut) {
         damages++;
         terminal.err()
                 .println(terminal.errStyle().bad("stave: ")
                         + Text.safe(damage.file() + " at offset " + damage.offset() + ": expected " + damage.expected()
-                                + ", found " + damage.actual() + "; left out " + leftOut));
+                                + ", found " + damage.actual() + "; skipped " + leftOut));
     }
 
-    /** What that means to the shell. */
     public final int exitCode() {
         return damages == 0 ? ExitCode.OK : ExitCode.CORRUPTION;
     }

@@ -1,16 +1,16 @@
 package io.stave.cli.common;
 
-/** Ends a walk from within: enough was seen. */
+/** Thrown by a visitor to stop a scan early. */
 public final class ScanStopped extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** Without a trace: it is no failure. */
+    /** Has no stack trace, since it only serves as control flow. */
     public ScanStopped() {
         super(null, null, false, false);
     }
 
-    /** Runs what may end so. */
+    /** Runs a scan that may be stopped with this exception. */
     public static void catching(Runnable walk) {
         try {
             walk.run();

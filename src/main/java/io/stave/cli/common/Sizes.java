@@ -5,21 +5,22 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Amounts of bytes as they are written on a command line: {@code 512}, {@code 500M}, {@code 1.5 TiB}. K is 1,024. */
+/** Parses command-line sizes such as {@code 512}, {@code 500M} and {@code 1.5 TiB}. Units are binary: K is 1,024. */
 public final class Sizes {
 
     private static final String UNITS = " KMGTPE";
-    private static final Pattern FORM = Pattern.compile("(\\d{1,19})(\\.\\d{1,9}(?= ?[KMGTPE]))? ?(?:([KMGTPE])I?)?B?");
+    private static final Pattern SYNTAX =
+            Pattern.compile("(\\d{1,19})(\\.\\d{1,9}(?= ?[KMGTPE]))? ?(?:([KMGTPE])I?)?B?");
 
     private Sizes() {}
 
     /**
-     * Reads one.
+     * Parses a size in bytes.
      *
-     * @throws IllegalArgumentException if it is none, or more than a number of 64 bits can say
+     * @throws IllegalArgumentException if it is malformed or overflows a {@code long}
      */
     public static long parse(String text) {
-        Matcher form = FORM.matcher(text.strip().toUpperCase(Locale.ROOT));
+        Matcher form = SYNTAX.matcher(text.strip().toUpperCase(Locale.ROOT));
         if (!form.matches()) {
             throw new IllegalArgumentException("not a size like 500M or 10G: " + text);
         }
@@ -28,7 +29,7 @@ public final class Sizes {
         BigDecimal bytes =
                 new BigDecimal(form.group(1) + fraction).multiply(BigDecimal.valueOf(1L << 10 * UNITS.indexOf(unit)));
         if (bytes.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
-            throw new IllegalArgumentException("more than any disk holds, 8E: " + text);
+            throw new IllegalArgumentException("size must be less than 8E: " + text);
         }
         return bytes.longValue();
     }

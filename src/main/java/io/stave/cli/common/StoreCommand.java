@@ -9,7 +9,7 @@ import io.stave.StaveException;
 import io.stave.StaveReader;
 import io.stave.StoreLockedException;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.engine.io.FileErrors;
 import java.io.IOException;
@@ -26,18 +26,17 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** A command on a store: what all of them have on their command lines, and how they open it. */
+/** Base class for commands that operate on a store: common parameters, and the ways to open it. */
 public abstract class StoreCommand implements Callable<Integer> {
 
-    /** The description of the parameter that names a segment, and with it its hint. */
+    /** Help text for the parameter that identifies a segment or its hint. */
     protected static final String SEGMENT =
             "The id of the segment as 'stave info' shows it, or the name of its file or hint. Instead of STORE"
                     + " and SEGMENT you can also give the path of that file.";
 
-    /** The key of what a server writes first into its store. */
-    private static final byte[] SERVER = {(byte) 0xFF, 'f', 'o', 'r', 'm'};
+    /** The first key that a server writes to its store. */
+    private static final byte[] SERVER_MARKER_KEY = {(byte) 0xFF, 'f', 'o', 'r', 'm'};
 
-    /** Where to write. */
     protected final Terminal terminal;
 
     @Spec
@@ -52,33 +51,32 @@ public abstract class StoreCommand implements Callable<Integer> {
             description = "Show this help.")
     private boolean help;
 
-    /** Writes to a terminal. */
     protected StoreCommand(Terminal terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public final Integer call() throws IOException {
-        try (Progress progress = new Progress(terminal)) {
+        try (ProgressReporter progress = new ProgressReporter(terminal)) {
             return run(progress);
         }
     }
 
     /**
-     * Does what the command is for.
+     * Runs the command.
      *
      * @return the exit code
      */
-    protected abstract int run(Progress progress) throws IOException;
+    protected abstract int run(ProgressReporter progress) throws IOException;
 
-    /** The path that was given for the store, whatever is there. */
+    /** Returns the STORE argument without validating it. */
     protected final Path path() {
-        return Objects.requireNonNull(store, "picocli sees to it");
+        return Objects.requireNonNull(store, "set by picocli");
     }
 
     /**
-     * The directory of a store that is there, or in which a file lies that was given; a mistake on the command line if
-     * there is none.
+     * Returns the store directory, or its parent if STORE names a store file. Throws a usage error if there is no such
+     * store.
      */
     protected final Path store() {
         Path path = path();
@@ -94,87 +92,85 @@ public abstract class StoreCommand implements Callable<Integer> {
             }
             return path;
         } catch (NoSuchFileException e) {
-            throw usage("there is no " + path + remedy());
+            throw usage(path + " does not exist" + createHint());
         } catch (IOException e) {
             throw new CommandException(ExitCode.FAILED, FileErrors.describe(e));
         }
     }
 
-    private String remedy() {
-        return spec != null && spec.findOption("--create") != null ? "; --create makes it" : "";
+    private String createHint() {
+        return spec != null && spec.findOption("--create") != null ? "; use --create to create it" : "";
     }
 
-    /**
-     * What was given to name a segment: in words, or by its file in the place of the store; null if it was not named.
-     */
+    /** Returns the segment named by the SEGMENT argument or by a file given as STORE, or null if there is none. */
     protected final @Nullable String segmentName(@Nullable String given) {
         return given == null && StorePaths.isStoreFile(path()) ? String.valueOf(path().getFileName()) : given;
     }
 
     /**
-     * The file that was given in the place of a store and lies in none, like one that was copied from another machine;
-     * null if a store was given, or a file in one.
+     * Returns the file given as STORE if it is not part of a store (a file copied from another machine, for example),
+     * or null.
      *
-     * @param given what names a segment, if anything does
+     * @param given the SEGMENT argument, if any
      */
-    protected final @Nullable Path fileAlone(@Nullable String given) {
+    protected final @Nullable Path standaloneFile(@Nullable String given) {
         Path path = path();
         return given == null && StorePaths.isStandaloneFile(path) ? path : null;
     }
 
-    /** Fails if a file was given that lies in no store, where that does not do. */
-    protected final void refuseFileAlone(@Nullable String given) {
-        Path file = fileAlone(given);
+    /** Throws a usage error if STORE is a standalone file. */
+    protected final void rejectStandaloneFile(@Nullable String given) {
+        Path file = standaloneFile(given);
         if (file != null) {
             throw usage(file + " is not in a store; this command needs the segments and their MANIFEST");
         }
     }
 
-    /** Opens the store for reading: no lock, no write. */
-    protected final ReadOnlyStave openReadOnly(Progress progress) {
+    /** Opens the store read-only, without taking the lock. */
+    protected final ReadOnlyStave openReadOnly(ProgressReporter progress) {
         progress.begin("opening " + store());
-        return Stave.openReadOnly(store(), Options.defaults().recoveryProgress(telling(progress)));
+        return Stave.openReadOnly(store(), Options.defaults().recoveryProgress(recoveryListener(progress)));
     }
 
-    /** Opens the store for writing, without merges in the background. */
-    protected final Stave openForUpkeep(Progress progress) {
+    /** Opens the store for writing, with background merges disabled. */
+    protected final Stave openForMaintenance(ProgressReporter progress) {
         return open(Options.defaults().createIfMissing(false).mergePolicy(MergePolicy.manual()), progress);
     }
 
-    /** Opens the store for writing, which takes the lock. Commands that were started at the same time take turns. */
-    private Stave open(Options options, Progress progress) {
+    /** Opens the store for writing, waiting briefly if another command holds the lock. */
+    private Stave open(Options options, ProgressReporter progress) {
         Path path = options.createIfMissing() ? path() : store();
         try {
-            return Turns.await(
+            return StoreLockRetry.await(
                     () -> {
                         progress.begin("opening " + path);
-                        return Stave.open(path, options.recoveryProgress(telling(progress)));
+                        return Stave.open(path, options.recoveryProgress(recoveryListener(progress)));
                     },
                     () -> progress.begin("waiting for another command on " + path));
         } catch (StoreLockedException e) {
-            throw explained(e, path);
+            throw explainLocked(e, path);
         }
     }
 
-    /** The message of the store asks to end the other process, which nobody should do to a server for a backup. */
-    static RuntimeException explained(StoreLockedException failure, Path path) {
+    /** The default message suggests stopping the other process, which is bad advice if that is a server. */
+    static RuntimeException explainLocked(StoreLockedException failure, Path path) {
         try (ReadOnlyStave store = Stave.openReadOnly(path)) {
-            return store.get(SERVER) == null
+            return store.get(SERVER_MARKER_KEY) == null
                     ? failure
                     : new CommandException(
                             ExitCode.LOCKED,
-                            "a server has this store open, and need not end for that: use curl or redis-cli. "
+                            "a server has this store open; instead of stopping it, use curl or redis-cli. "
                                     + "'curl -X POST http://localhost:7379/api/v1/checkpoint' takes a backup");
         } catch (StaveException e) {
             return failure;
         }
     }
 
-    /** Opens the store for writing, to change entries in it. */
-    protected final Stave openForEntries(boolean create, Progress progress) {
+    /** Opens the store to put or delete entries. */
+    protected final Stave openForWriting(boolean create, ProgressReporter progress) {
         Stave store = open(Options.defaults().createIfMissing(create), progress);
         try {
-            refuseServer(store);
+            rejectServerStore(store);
             return store;
         } catch (RuntimeException e) {
             store.close();
@@ -182,33 +178,33 @@ public abstract class StoreCommand implements Callable<Integer> {
         }
     }
 
-    /** Fails if the store is that of a server: no command finds its keys, and what one puts there no client finds. */
-    protected static void refuseServer(StaveReader store) {
-        if (store.get(SERVER) != null) {
+    /** Rejects a server's store. Servers encode their keys, so the CLI and clients would not see each other's data. */
+    protected static void rejectServerStore(StaveReader store) {
+        if (store.get(SERVER_MARKER_KEY) != null) {
             throw new CommandException(
                     ExitCode.FAILED,
-                    "this is the store of a server, which has a form of its own for keys and values: "
+                    "this store belongs to a server, which uses its own key and value encoding: "
                             + "start 'stave serve', and use curl or redis-cli");
         }
     }
 
-    private static RecoveryProgress telling(Progress progress) {
+    private static RecoveryProgress recoveryListener(ProgressReporter progress) {
         return (phase, done, total) -> progress.at(done, total);
     }
 
-    /** A command line that makes no sense, for this reason. */
+    /** Returns a usage error with this message. */
     protected final RuntimeException usage(String message) {
         return spec == null
                 ? new IllegalArgumentException(message)
                 : new ParameterException(spec.commandLine(), message);
     }
 
-    /** Reads a key that was typed; null stays null. */
-    protected final byte @Nullable [] key(@Nullable String text, ByteForm form) {
+    /** Parses a key argument; returns null for null. */
+    protected final byte @Nullable [] key(@Nullable String text, ByteEncoding form) {
         try {
             return text == null ? null : form.parse(text);
         } catch (IllegalArgumentException e) {
-            throw usage("the key is not in the form that was chosen: " + text);
+            throw usage("the key is not valid in the selected encoding: " + text);
         }
     }
 }

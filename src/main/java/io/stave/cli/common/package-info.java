@@ -1,7 +1,4 @@
-/**
- * What the commands share: their parameters, how they open a store, and how what they find out is shown to people and
- * to programs.
- */
+/** Code shared by the commands: common parameters, opening a store, and printing results as text or JSON. */
 @NullMarked
 package io.stave.cli.common;
 

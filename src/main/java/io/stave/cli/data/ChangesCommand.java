@@ -4,12 +4,12 @@ import io.stave.Change;
 import io.stave.Changes;
 import io.stave.ChangesLostException;
 import io.stave.ReadOnlyStave;
-import io.stave.cli.common.ByteForm;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -17,22 +17,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code stave changes}: what is put and deleted, as it happens. */
+/** {@code stave changes}: streams puts and deletes as they happen. */
 @Command(
         name = "changes",
-        header = "Print changes as they come.",
+        header = "Stream changes as they happen.",
         description = {
             "",
-            "Prints a line for each change: its version, a tab, 'put' or 'delete', a tab, and the key. Begins now, or"
-                    + " behind --after, and goes on until it is ended. Takes no lock, and shows what another process"
-                    + " writes within a second.",
+            "Prints a line for each change: its version, a tab, 'put' or 'delete', a tab, and the key. Starts at the current version, or after --after, and runs until interrupted. Takes no lock. Another process's writes appear within a second.",
             ""
         },
         footer = {
             "",
             "Examples:",
             "  stave changes --prefix=user/ my-store",
-            "  stave changes --after=4711 --idle=0 my-store   what has changed since"
+            "  stave changes --after=4711 --idle=0 my-store   changes since a version"
         })
 public final class ChangesCommand extends StoreCommand {
 
@@ -45,20 +43,19 @@ public final class ChangesCommand extends StoreCommand {
             description = "Print only keys that start with this: text, or '0x' and hexadecimal digits.")
     private @Nullable String prefix;
 
-    @Option(names = "--after", paramLabel = "VERSION", description = "Begin behind this version.")
+    @Option(names = "--after", paramLabel = "VERSION", description = "Start after this version.")
     private @Nullable Long after;
 
-    @Option(names = "--idle", paramLabel = "SECONDS", description = "End when nothing has changed for so long.")
+    @Option(names = "--idle", paramLabel = "SECONDS", description = "Exit after this many seconds without a change.")
     private @Nullable Long idle;
 
-    /** Writes to a terminal. */
     public ChangesCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected int run(Progress progress) {
-        ByteForm form = bytes.form();
+    protected int run(ProgressReporter progress) {
+        ByteEncoding form = bytes.form();
         try (ReadOnlyStave store = openReadOnly(progress);
                 Changes.Cursor changes = open(store, form)) {
             progress.close();
@@ -77,15 +74,15 @@ public final class ChangesCommand extends StoreCommand {
         }
     }
 
-    private Changes.Cursor open(ReadOnlyStave store, ByteForm form) {
+    private Changes.Cursor open(ReadOnlyStave store, ByteEncoding form) {
         byte[] first = key(prefix, form);
         return store.changes(first == null ? new byte[0] : first)
                 .keysOnly()
                 .after(after == null ? store.version() : after);
     }
 
-    /** Prints a line at once; returns false if nobody reads any more. */
-    private boolean print(Change change, ByteForm form) {
+    /** Prints a line immediately. Returns false if the pipe is closed. */
+    private boolean print(Change change, ByteEncoding form) {
         String what = change.deleted() ? "delete" : "put";
         terminal.out().println(change.version() + "\t" + what + "\t" + form.show(change.key()));
         return !terminal.out().checkError();

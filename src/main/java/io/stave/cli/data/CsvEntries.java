@@ -10,46 +10,46 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Reads entries from a table: CSV, TSV or the like. The first line that names a column for the keys and one for the
- * values is its header, and tells what separates the columns; what stands above it is a title.
+ * Reads entries from CSV, TSV and similar tables. The header is the first line that names a key column and a value
+ * column; it also determines the separator. Lines above it are skipped as a title.
  */
 final class CsvEntries {
 
     private static final String SEPARATORS = ",;\t|";
 
-    /** How many lines a title may have, empty ones aside. */
-    private static final int LONGEST_TITLE = 20;
+    /** Limit on the non-blank lines searched for the header. */
+    private static final int MAX_TITLE_LINES = 20;
 
-    /** What clients of databases draw between the rows of a table, or write below it. */
-    private static final Pattern DRAWN = Pattern.compile("[-+=: ]*---[-+=: ]*|\\(\\d+ rows?\\)");
+    /** Horizontal rules and row counts, as printed by database clients. */
+    private static final Pattern DECORATION = Pattern.compile("[-+=: ]*---[-+=: ]*|\\(\\d+ rows?\\)");
 
     private final TextInput input;
     private final EntryBuilder entry;
     private char separator = ',';
-    private boolean blankFollows;
+    private boolean spaceAfterSeparator;
 
-    /** Whether the table is drawn with bars: then blanks fill up the cells. */
-    private boolean drawn;
+    /** Whether this is an ASCII table with {@code |} borders, whose cells are padded with spaces. */
+    private boolean asciiTable;
 
-    /** Has the builder name the columns. */
+    /** The builder maps column names to fields. */
     CsvEntries(TextInput input, EntryBuilder entry) {
         this.input = input;
         this.entry = entry;
     }
 
-    /** Finds the header, and returns how many lines stand above it. */
+    /** Finds the header and returns the number of non-blank lines above it. */
     int findHeader() throws IOException {
         String first = "";
         int above = 0;
-        for (String line = input.nextLine(); line != null && above < LONGEST_TITLE; line = input.nextLine()) {
+        for (String line = input.nextLine(); line != null && above < MAX_TITLE_LINES; line = input.nextLine()) {
             if (line.isBlank()) {
                 continue;
             }
             if (isHeader(line)) {
-                boolean unused = input.again();
+                boolean unused = input.unreadLine();
                 return above;
             }
-            first = above == 0 ? "line " + input.line() + " is: " + EntryBuilder.shown(line) : first;
+            first = above == 0 ? "line " + input.line() + " is: " + EntryBuilder.excerpt(line) : first;
             above++;
         }
         if (above == 0) {
@@ -58,8 +58,7 @@ final class CsvEntries {
         throw new CommandException(
                 ExitCode.FAILED,
                 "the file is neither JSON nor a table with columns for keys and values; " + first
-                        + "\nA table needs a line that names the columns, 'key' and 'value' or as --key-field and"
-                        + " --value-field say.");
+                        + "\nA table needs a header with the columns 'key' and 'value', or those given by --key-field and --value-field.");
     }
 
     private boolean isHeader(String line) {
@@ -71,17 +70,17 @@ final class CsvEntries {
             if ((fields.contains(Field.KEY) || fields.contains(Field.KEY64))
                     && (fields.contains(Field.VALUE) || fields.contains(Field.VALUE64))) {
                 separator = candidate;
-                blankFollows = Arrays.stream(names).skip(1).allMatch(name -> name.startsWith(" "));
-                drawn = candidate == '|' && line.contains(" |");
+                spaceAfterSeparator = Arrays.stream(names).skip(1).allMatch(name -> name.startsWith(" "));
+                asciiTable = candidate == '|' && line.contains(" |");
                 return true;
             }
         }
         return false;
     }
 
-    /** Reads from the header to the end of the file, and runs something after each row. */
+    /** Reads from the header to the end of the file, calling {@code step} after each row. */
     void read(EntryWriter writer, Runnable step) throws IOException {
-        CsvReader rows = new CsvReader(input, separator, blankFollows);
+        CsvReader rows = new CsvReader(input, separator, spaceAfterSeparator);
         List<String> names = null;
         boolean more = true;
         while (more) {
@@ -89,41 +88,40 @@ final class CsvEntries {
                 List<String> cells = rows.next();
                 if (names == null) {
                     names = cells;
-                } else if (cells != null && !cells.stream().allMatch(String::isBlank) && !isDrawn(cells)) {
-                    put(names, drawn ? cells.stream().map(String::strip).toList() : cells, rows.line(), writer);
+                } else if (cells != null && !cells.stream().allMatch(String::isBlank) && !isDecoration(cells)) {
+                    put(names, asciiTable ? cells.stream().map(String::strip).toList() : cells, rows.line(), writer);
                 }
                 more = cells != null;
             } catch (MalformedEntryException e) {
                 more = recover(rows.line(), String.valueOf(e.getMessage()), writer);
             } catch (OutOfMemoryError e) {
-                writer.refuse(
-                        rows.line(), TextInput.TOO_LONG + "; perhaps a cell begins with a quote, and none ends it");
+                writer.reject(rows.line(), TextInput.OUT_OF_MEMORY_MESSAGE + "; check for an unterminated quote");
                 more = false;
             }
             step.run();
         }
     }
 
-    private boolean isDrawn(List<String> cells) {
-        return drawn && DRAWN.matcher(String.join("", cells)).matches();
+    private boolean isDecoration(List<String> cells) {
+        return asciiTable && DECORATION.matcher(String.join("", cells)).matches();
     }
 
     /**
-     * Goes to the next line if it is outside of quotes whatever was meant by the wrong ones; else what follows may be
-     * text of a value, and is not read.
+     * Skips a malformed row. Returns false if the next line might be inside a quoted value, in which case reading must
+     * stop.
      */
     private boolean recover(long line, String why, EntryWriter writer) throws IOException {
         String last = input.lastLine();
         boolean closed = input.line() == line
                 && !last.isEmpty()
                 && last.chars().filter(c -> c == '"').count() % 2 == 0;
-        writer.refuse(line, why + (closed ? "" : "; nothing behind it was read"));
+        writer.reject(line, why + (closed ? "" : "; the rest of the file was not read"));
         input.skipLine();
         return closed;
     }
 
     private static String columns(List<String> cells, List<String> names) {
-        return "it has " + Units.counted(cells.size(), "column") + ", and the header " + names.size();
+        return "row has " + Units.counted(cells.size(), "column") + ", but the header has " + names.size();
     }
 
     private void put(List<String> names, List<String> cells, long line, EntryWriter writer) throws IOException {
@@ -141,9 +139,9 @@ final class CsvEntries {
             }
         }
         if (!hasKeyCell || !hasValueCell) {
-            entry.refuse(columns(cells, names) + "; an empty cell needs its separator");
+            entry.reject(columns(cells, names) + "; empty cells still need a separator");
         }
-        // An empty cell counts only now: a table may have columns for text and for base64, of which a row uses one.
+        // Apply empty cells last: a table may have both text and base64 columns, of which each row uses one.
         if (hasKeyCell && entry.key() == null) {
             entry.set(Field.KEY, "");
         }
@@ -151,12 +149,12 @@ final class CsvEntries {
             entry.set(Field.VALUE, "");
         }
         if (cells.stream().skip(names.size()).anyMatch(cell -> !cell.isBlank())) {
-            entry.refuse(columns(cells, names) + "; a text with a separator in it needs quotes");
+            entry.reject(columns(cells, names) + "; a cell that contains the separator must be quoted");
         }
         try {
             writer.put(entry.end());
         } catch (MalformedEntryException e) {
-            writer.refuse(line, String.valueOf(e.getMessage()));
+            writer.reject(line, String.valueOf(e.getMessage()));
         }
     }
 }

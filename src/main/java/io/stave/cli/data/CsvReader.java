@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the rows of a table as RFC 4180 has them, with any separator. A cell in quotes may hold separators and line
- * ends, and two quotes for one; blanks around the quotes are no part of it.
+ * An RFC 4180 parser with a configurable separator. A quoted cell may contain separators, line breaks and doubled
+ * quotes. Spaces around the quotes are ignored.
  */
 final class CsvReader {
 
@@ -16,8 +16,8 @@ final class CsvReader {
     private final TextInput input;
     private final char separator;
 
-    /** Whether a blank follows every separator: then it is no part of a cell without quotes either. */
-    private final boolean blankFollows;
+    /** Whether every separator is followed by a space, which is then stripped from unquoted cells too. */
+    private final boolean spaceAfterSeparator;
 
     private final char[] text = new char[1 << 12];
     private int at;
@@ -25,14 +25,14 @@ final class CsvReader {
     private long line;
     private int length;
 
-    /** Reads from the next line on. */
+    /** Starts reading at the next line. */
     CsvReader(TextInput input, char separator, boolean blankFollows) {
         this.input = input;
         this.separator = separator;
-        this.blankFollows = blankFollows;
+        this.spaceAfterSeparator = blankFollows;
     }
 
-    /** The line where the row begins that was read last. */
+    /** Returns the line on which the last row started. */
     long line() {
         return line;
     }
@@ -40,8 +40,8 @@ final class CsvReader {
     /**
      * Reads a row.
      *
-     * @return its cells; null if there are no more rows
-     * @throws MalformedEntryException if its quotes are wrong; the next row begins with the next line, if with any
+     * @return its cells, or null at the end of the input
+     * @throws MalformedEntryException if the quoting is invalid; any further row starts on the next line
      */
     @Nullable
     List<String> next() throws IOException {
@@ -63,7 +63,7 @@ final class CsvReader {
                 cell.setLength(0);
                 c = quoted(cell);
             } else {
-                if (blankFollows && !cells.isEmpty() && !cell.isEmpty()) {
+                if (spaceAfterSeparator && !cells.isEmpty() && !cell.isEmpty()) {
                     cell.setLength(cell.length() - 1);
                 }
                 for (; c != separator && !isLineEnd(c); c = read()) {
@@ -72,19 +72,19 @@ final class CsvReader {
             }
             cells.add(cell.toString());
             if (c != separator) {
-                input.skipLine(); // of which only the other half of its end can be left
+                input.skipLine(); // at most the LF of a CRLF remains
                 return cells;
             }
             c = read();
         }
     }
 
-    /** Reads a cell from behind its first quote; returns what follows the last one and the blanks there. */
+    /** Reads a cell after its opening quote. Returns the first non-space character after the closing quote. */
     private int quoted(StringBuilder cell) throws IOException {
         while (true) {
             int c = read();
             if (c == END) {
-                throw new MalformedEntryException("a cell begins with a quote, and none ends it");
+                throw new MalformedEntryException("unterminated quote");
             }
             if (c == '"') {
                 c = read();
@@ -93,8 +93,8 @@ final class CsvReader {
                         c = read();
                     }
                     if (c != separator && !isLineEnd(c)) {
-                        throw new MalformedEntryException("'" + (char) c
-                                + "' follows the quote that ends a cell; a quote in a cell is written twice");
+                        throw new MalformedEntryException(
+                                "'" + (char) c + "' follows a closing quote; quotes inside a cell must be doubled");
                     }
                     return c;
                 }
@@ -112,9 +112,9 @@ final class CsvReader {
             at = 0;
             end = Math.max(input.read(text, 0, text.length), 0);
             length += end;
-            if (length > TextInput.LONGEST_TEXT) {
-                throw new MalformedEntryException("a row is longer than " + TextInput.LONGEST_TEXT
-                        + " characters; perhaps a cell begins with a quote, and none ends it");
+            if (length > TextInput.MAX_TEXT_LENGTH) {
+                throw new MalformedEntryException("a row is longer than " + TextInput.MAX_TEXT_LENGTH
+                        + " characters; check for an unterminated quote");
             }
             if (end == 0) {
                 return END;

@@ -1,12 +1,12 @@
 package io.stave.cli.data;
 
 import io.stave.Stave;
-import io.stave.cli.common.ByteForm;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
 import org.jspecify.annotations.Nullable;
@@ -15,22 +15,22 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code stave delete}: removes a key, or all that begin with a prefix. */
+/** {@code stave delete}: deletes a key, or all keys with a prefix. */
 @Command(
         name = "delete",
         header = "Delete a key and its value, or all keys with a prefix.",
         description = {
             "",
-            "Takes the lock of the store: exits with 4 if another process has it open for writing. Exits"
+            "Takes the store's lock, and exits with 4 if another process has the store open for writing. Exits"
                     + " with 1 if there is no such key. 'stave scan --keys --prefix' shows what a prefix"
-                    + " would delete. If the command is ended early, some keys are gone: start it again.",
+                    + " would delete. An interrupted prefix delete removes only some of the keys; run it again to finish.",
             ""
         },
         footer = {
             "",
             "Examples:",
             "  stave delete my-store planet",
-            "  stave delete --hex my-store 00ff   a key of two bytes",
+            "  stave delete --hex my-store 00ff   a two-byte key",
             "  stave delete --prefix=user/ my-store"
         })
 public final class DeleteCommand extends StoreCommand {
@@ -39,7 +39,7 @@ public final class DeleteCommand extends StoreCommand {
             index = "1",
             arity = "0..1",
             paramLabel = "KEY",
-            description = "The key: text, or '0x' and hexadecimal digits. For other forms see --utf8, --hex and"
+            description = "The key: text, or '0x' and hexadecimal digits. For other encodings see --utf8, --hex and"
                     + " --base64.")
     private @Nullable String key;
 
@@ -49,30 +49,29 @@ public final class DeleteCommand extends StoreCommand {
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
 
-    /** Writes to a terminal. */
     public DeleteCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected int run(Progress progress) {
-        ByteForm form = bytes.form();
+    protected int run(ProgressReporter progress) {
+        ByteEncoding form = bytes.form();
         byte[] one = key(key, form);
         byte[] begin = key(prefix, form);
         if ((one == null) == (begin == null)) {
-            throw usage("name a key, or a --prefix");
+            throw usage("specify either a key or --prefix");
         }
         byte[] given = one == null ? begin : one;
-        // An empty prefix is a variable that was not set, and would empty the store.
+        // An empty prefix is probably an unset shell variable, and would delete everything.
         if (given == null || given.length == 0 || given.length > Stave.MAX_KEY_LENGTH) {
-            throw usage("a key, and a prefix to delete, has 1 to " + Stave.MAX_KEY_LENGTH + " bytes");
+            throw usage("a key or prefix must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes");
         }
-        try (Stave store = openForEntries(false, progress)) {
+        try (Stave store = openForWriting(false, progress)) {
             long done = one == null ? store.deletePrefix(given) : store.delete(given);
             progress.close();
             if (done == 0) {
                 throw new CommandException(
-                        ExitCode.FAILED, (one == null ? "no key starts with " : "there is no key ") + form.show(given));
+                        ExitCode.FAILED, (one == null ? "no key starts with " : "key not found: ") + form.show(given));
             }
             terminal.out().println("deleted" + (one == null ? " " + Units.counted(done, "key") : ", version " + done));
         }

@@ -18,7 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Gathers the fields of one entry after another, whatever the format of the file, and says why there is none if so. */
+/** Assembles and validates one entry at a time from its fields, independently of the file format. */
 final class EntryBuilder {
 
     /** A timestamp as psql, strftime's %z, GNU date and Go print it: a space for the T, and any form of UTC offset. */
@@ -26,12 +26,12 @@ final class EntryBuilder {
             Pattern.compile("(?i)([+-]?\\d{4,10}-\\d\\d-\\d\\d)[T ](\\d\\d:\\d\\d)(:\\d\\d(?:[.,]\\d{1,9})?)?"
                     + " ?(?:Z|UTC|GMT|([+-]\\d\\d(?::?\\d\\d){0,2})(?: [A-Z]{3,5})?)");
 
-    /** How many names a message lists, and how much of a text it quotes. */
-    private static final int NAMES_SHOWN = 10;
+    /** Limits on the field names listed, and the text quoted, in a message. */
+    private static final int MAX_NAMES_SHOWN = 10;
 
-    private static final int TEXT_SHOWN = 40;
+    private static final int MAX_EXCERPT_LENGTH = 40;
 
-    /** What a field of a file stands for. */
+    /** The meaning of an input field. */
     enum Field {
         KEY,
         KEY64,
@@ -43,10 +43,10 @@ final class EntryBuilder {
     }
 
     /**
-     * An entry that was read.
+     * A parsed entry.
      *
-     * @param value null if it was too long for the memory and has gone to the store already
-     * @param expires null if it does not
+     * @param value null if it was too large to buffer and has already been streamed to the store
+     * @param expires null if the entry does not expire
      */
     record Entry(
             byte[] key, byte @Nullable [] value, @Nullable Instant expires) {}
@@ -56,18 +56,18 @@ final class EntryBuilder {
     private final String valueName;
     private final Map<String, Field> fields = new HashMap<>();
 
-    /** Fields of entries that are not imported. */
-    private final Set<String> leftOut = new LinkedHashSet<>();
+    /** Names of fields that are not imported. */
+    private final Set<String> ignoredFields = new LinkedHashSet<>();
 
     private final List<String> names = new ArrayList<>();
     private byte @Nullable [] key;
     private byte @Nullable [] value;
     private boolean valueIsStored;
     private @Nullable Instant expires;
-    private @Nullable Instant livesUntil;
+    private @Nullable Instant ttlExpiry;
     private @Nullable String problem;
 
-    /** Finds keys and values in fields of these names, or of these names with 64 behind them if they are in base64. */
+    /** Takes keys and values from the named fields. The same names with the suffix {@code 64} hold base64. */
     EntryBuilder(TextInput input, String keyName, String valueName) {
         this.input = input;
         this.keyName = keyName;
@@ -75,42 +75,42 @@ final class EntryBuilder {
         fields.put("ttl", Field.TTL);
         fields.put("expires", Field.EXPIRES);
         fields.put("expiry", Field.EXPIRES);
-        fields.put(plain(keyName) + "64", Field.KEY64);
-        fields.put(plain(valueName) + "64", Field.VALUE64);
-        fields.put(plain(keyName), Field.KEY);
-        fields.put(plain(valueName), Field.VALUE);
+        fields.put(normalize(keyName) + "64", Field.KEY64);
+        fields.put(normalize(valueName) + "64", Field.VALUE64);
+        fields.put(normalize(keyName), Field.KEY);
+        fields.put(normalize(valueName), Field.VALUE);
     }
 
-    private static String plain(String name) {
+    private static String normalize(String name) {
         return name.strip().toLowerCase(Locale.ROOT);
     }
 
-    /** What a field of this name stands for, in whatever case it is written. */
+    /** Looks up a field by name, ignoring case. */
     Field field(String name) {
         Field exact = fields.get(name);
-        return exact != null ? exact : fields.getOrDefault(plain(name), Field.OTHER);
+        return exact != null ? exact : fields.getOrDefault(normalize(name), Field.OTHER);
     }
 
-    /** Forgets the entry before. */
+    /** Resets the builder for the next entry. */
     void begin() {
         names.clear();
         key = null;
         value = null;
         valueIsStored = false;
         expires = null;
-        livesUntil = null;
+        ttlExpiry = null;
         problem = null;
     }
 
-    /** Notes the name of a field; of one that means nothing here this is all there is to do. */
+    /** Records a field name for use in messages, and returns its meaning. */
     Field name(String name) {
-        if (names.size() <= NAMES_SHOWN) {
+        if (names.size() <= MAX_NAMES_SHOWN) {
             names.add(name);
         }
         return field(name);
     }
 
-    /** Takes the text of a field. */
+    /** Sets a field from its text. */
     void set(Field field, String text) {
         Instant before = expires();
         switch (field) {
@@ -119,34 +119,34 @@ final class EntryBuilder {
             case VALUE -> value(bytes(text));
             case VALUE64 -> value(base64(text));
             case EXPIRES -> expires = text.isBlank() ? expires : time(text);
-            case TTL -> livesUntil = text.isBlank() ? livesUntil : endOf(text);
+            case TTL -> ttlExpiry = text.isBlank() ? ttlExpiry : parseTtl(text);
             default -> {}
         }
         if (valueIsStored && !Objects.equals(before, expires())) {
-            refuse("the time of expiry has to stand before a value of more than 16 MiB, which is put as it is read");
+            reject("the expiry must precede a value larger than 16 MiB, because such values are streamed");
         }
     }
 
     private void key(byte[] bytes) {
         if (key != null) {
-            refuse("it has two keys");
+            reject("entry has two keys");
         }
         key = bytes;
     }
 
-    /** Takes the bytes of the value; null if the store has them already. */
+    /** Sets the value; null means that it has already been streamed to the store. */
     void value(byte @Nullable [] bytes) {
         if (hasValue()) {
-            refuse("it has two values");
+            reject("entry has two values");
         }
         value = bytes;
         valueIsStored = bytes == null;
     }
 
     private byte[] bytes(String text) {
-        String flaw = input.flaw(text);
+        String flaw = input.encodingError(text);
         if (flaw != null) {
-            refuse(flaw);
+            reject(flaw);
         }
         return text.getBytes(StandardCharsets.UTF_8);
     }
@@ -155,7 +155,7 @@ final class EntryBuilder {
         try {
             return Base64.getDecoder().decode(text.strip());
         } catch (IllegalArgumentException e) {
-            refuse("'" + shown(text) + "' is not base64");
+            reject("'" + excerpt(text) + "' is not base64");
             return new byte[0];
         }
     }
@@ -176,13 +176,13 @@ final class EntryBuilder {
         try {
             return Instant.parse(toIso(text.strip()));
         } catch (DateTimeException e) {
-            refuse("'" + shown(text) + "' is not a time like 2030-01-31T12:00:00Z");
+            reject("'" + excerpt(text) + "' is not a time like 2030-01-31T12:00:00Z");
             return null;
         }
     }
 
-    /** Seconds, or a duration with its unit; -1 is what Redis says of a key that does not expire. */
-    private @Nullable Instant endOf(String text) {
+    /** Converts a TTL, in seconds or with a unit, to an expiry time. As in Redis, -1 means no expiry. */
+    private @Nullable Instant parseTtl(String text) {
         String given = text.strip();
         if (given.equals("-1")) {
             return null;
@@ -193,52 +193,50 @@ final class EntryBuilder {
                     ? now.plusMillis(Math.round(Double.parseDouble(given) * 1000))
                     : now.plus(Durations.parse(given));
             if (!end.isAfter(now)) {
-                refuse("a time to live has to be more than zero");
+                reject("time to live must be positive");
             }
             return end;
         } catch (IllegalArgumentException e) {
-            refuse("'" + shown(given) + "' is not a time to live in seconds, or like 500ms, 90s, 15m, 12h or 7d");
+            reject("'" + excerpt(given)
+                    + "' is not a time to live: use seconds, or a duration like 500ms, 90s, 15m, 12h or 7d");
             return null;
         }
     }
 
-    /** Refuses the entry, for the first reason that is given. */
-    void refuse(String why) {
+    /** Marks the entry as invalid. Only the first reason is kept. */
+    void reject(String why) {
         if (problem == null) {
             problem = why;
         }
     }
 
-    /** Whether nothing can come of the entry any more. */
-    boolean isRefused() {
+    boolean isRejected() {
         return problem != null;
     }
 
-    /** Whether a value has been read. */
     boolean hasValue() {
         return value != null || valueIsStored;
     }
 
-    /** Whether there is neither a key nor a value so far. */
+    /** Returns whether no key, value or error has been seen yet. */
     boolean isEmpty() {
         return key == null && !hasValue() && problem == null;
     }
 
-    /** The key, if it has been read. */
     byte @Nullable [] key() {
         return key;
     }
 
-    /** When the entry expires; the time itself counts more than a time to live. */
+    /** Returns the expiry time. An absolute time takes precedence over a TTL. */
     @Nullable
     Instant expires() {
-        return expires != null ? expires : livesUntil;
+        return expires != null ? expires : ttlExpiry;
     }
 
     /**
      * Returns the entry.
      *
-     * @throws MalformedEntryException if something is missing or wrong
+     * @throws MalformedEntryException if a field is missing or invalid
      */
     Entry end() throws MalformedEntryException {
         if (problem != null) {
@@ -249,34 +247,34 @@ final class EntryBuilder {
             throw new MalformedEntryException(missing(found == null));
         }
         for (String name : names) {
-            if (leftOut.size() <= NAMES_SHOWN && field(name) == Field.OTHER) {
-                leftOut.add(name);
+            if (ignoredFields.size() <= MAX_NAMES_SHOWN && field(name) == Field.OTHER) {
+                ignoredFields.add(name);
             }
         }
         return new Entry(found, value, expires());
     }
 
     private String missing(boolean noKey) {
-        return "it has no field '" + (noKey ? keyName : valueName) + "', "
-                + (names.isEmpty() ? "nor any other" : "but " + list(names)) + "; "
-                + (noKey ? "--key-field" : "--value-field") + " names another"
-                + (noKey && !hasValue() && !names.isEmpty() ? ", and with --map each field is an entry" : "");
+        return "missing field '" + (noKey ? keyName : valueName) + "' "
+                + (names.isEmpty() ? "(no fields found)" : "(found " + list(names) + ")") + "; use "
+                + (noKey ? "--key-field" : "--value-field") + " to select another"
+                + (noKey && !hasValue() && !names.isEmpty() ? ", or --map to import each field as an entry" : "");
     }
 
-    /** The fields that are not imported, as a list; empty if there are none. */
-    String leftOut() {
-        return list(leftOut);
+    /** Returns the ignored field names, separated by commas. */
+    String ignoredFields() {
+        return list(ignoredFields);
     }
 
     private static String list(Iterable<String> names) {
         List<String> shown = new ArrayList<>();
-        names.forEach(name -> shown.add(shown.size() < NAMES_SHOWN ? shown(name) : "..."));
+        names.forEach(name -> shown.add(shown.size() < MAX_NAMES_SHOWN ? excerpt(name) : "..."));
         return String.join(", ", shown);
     }
 
-    /** A text of the file as a message quotes it. */
-    static String shown(String text) {
+    /** Shortens input text for quoting in a message. */
+    static String excerpt(String text) {
         String line = text.strip().replaceAll("\\s+", " ");
-        return line.length() <= TEXT_SHOWN ? line : line.substring(0, TEXT_SHOWN) + "...";
+        return line.length() <= MAX_EXCERPT_LENGTH ? line : line.substring(0, MAX_EXCERPT_LENGTH) + "...";
     }
 }

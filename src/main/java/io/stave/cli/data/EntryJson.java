@@ -1,15 +1,15 @@
 package io.stave.cli.data;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.stave.cli.common.ByteForm;
+import io.stave.cli.common.ByteEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry as a JSON object: {@code key} and {@code value} as text where they are UTF-8, else {@code key64} and
- * {@code value64} in base64, and {@code expires} if it does. Nothing is lost either way.
+ * Writes an entry losslessly as a JSON object. Uses {@code key} and {@code value} for UTF-8 text, {@code key64} and
+ * {@code value64} for base64, and {@code expires} if the entry expires.
  */
 final class EntryJson {
 
@@ -18,7 +18,7 @@ final class EntryJson {
 
     private EntryJson() {}
 
-    /** Writes the fields of an entry into an object that has begun. */
+    /** Writes an entry's fields into the currently open object. */
     static void write(JsonGenerator json, byte[] key, byte @Nullable [] value, @Nullable Instant expires)
             throws IOException {
         bytes(json, "key", key);
@@ -31,8 +31,8 @@ final class EntryJson {
     }
 
     /**
-     * Writes the fields of an entry whose value is too long to be held in memory: in base64 whatever it is, behind all
-     * that one has to know before it can be put as it is read.
+     * Writes an entry whose value is too large to buffer. The value is always base64 and comes last, so that an import
+     * can stream it into the store.
      */
     static void writeLarge(JsonGenerator json, byte[] key, InputStream value, @Nullable Instant expires)
             throws IOException {
@@ -42,7 +42,7 @@ final class EntryJson {
     }
 
     private static void bytes(JsonGenerator json, String name, byte[] bytes) throws IOException {
-        String text = isMostlyControls(bytes) ? null : ByteForm.text(bytes);
+        String text = isMostlyControls(bytes) ? null : ByteEncoding.text(bytes);
         if (text != null) {
             json.writeStringField(name, text);
         } else {
@@ -50,7 +50,7 @@ final class EntryJson {
         }
     }
 
-    /** Whether bytes would be more than twice as long as text: JSON writes a control character with six. */
+    /** Returns whether the bytes would more than double in size as text, where a control character takes six bytes. */
     private static boolean isMostlyControls(byte[] bytes) {
         int controls = 0;
         for (byte b : bytes) {

@@ -12,29 +12,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts entries into a store, in batches and large ones as they are read, and counts what was put and what was refused.
+ * Writes imported entries to a store, batching small values and streaming large ones. Counts accepted and rejected
+ * entries.
  */
 final class EntryWriter implements AutoCloseable {
 
-    /** Enough for few forces, and little to hold in memory. */
+    /** Large enough to amortize fsyncs, small enough to buffer in memory. */
     private static final long BATCH_BYTES = 1 << 20;
 
-    private static final int REFUSALS_SHOWN = 20;
+    private static final int MAX_REJECTIONS_SHOWN = 20;
 
     private final @Nullable Stave store;
     private final Batch batch = new Batch();
-    private final List<String> refusals = new ArrayList<>();
+    private final List<String> rejections = new ArrayList<>();
     private @Nullable BlobWriter large;
     private long put;
     private long expired;
-    private long refused;
+    private long rejected;
 
-    /** Writes to a store, or nowhere: then it only counts. */
+    /** With a null store, entries are only validated and counted. */
     EntryWriter(@Nullable Stave store) {
         this.store = store;
     }
 
-    /** Puts an entry, at the latest when {@link #apply} is called. */
+    /** Adds an entry. It may stay buffered until {@link #apply} is called. */
     void put(EntryBuilder.Entry entry) throws IOException {
         byte[] value = entry.value();
         if (value == null) {
@@ -54,33 +55,33 @@ final class EntryWriter implements AutoCloseable {
         }
     }
 
-    private static WriteOptions how(@Nullable Instant expires) {
+    private static WriteOptions writeOptions(@Nullable Instant expires) {
         WriteOptions how = WriteOptions.defaults();
         return expires == null ? how : how.expiry(expires);
     }
 
     /**
-     * Begins to put a value that is too long to be held in memory. What comes before it is put before it: that may be
-     * of the same key.
+     * Starts streaming a value that is too large to buffer. Flushes the pending batch first, since it may contain the
+     * same key.
      *
-     * @return where its bytes go
+     * @return the stream to write the value to
      */
     OutputStream large(byte[] key, @Nullable Instant expires) throws MalformedEntryException {
         apply();
         close();
-        add(key, new byte[0], expires); // this checks the key, also where there is no store
+        add(key, new byte[0], expires); // validates the key, even in a dry run
         batch.clear();
         if (store == null) {
             return OutputStream.nullOutputStream();
         }
-        BlobWriter writer = store.openWriter(key, how(expires));
+        BlobWriter writer = store.openWriter(key, writeOptions(expires));
         large = writer;
         return writer.stream();
     }
 
     private void add(byte[] key, byte[] value, @Nullable Instant expires) throws MalformedEntryException {
         try {
-            batch.put(key, value, how(expires));
+            batch.put(key, value, writeOptions(expires));
         } catch (IllegalArgumentException e) {
             throw new MalformedEntryException(String.valueOf(e.getMessage()));
         }
@@ -94,7 +95,7 @@ final class EntryWriter implements AutoCloseable {
         put++;
     }
 
-    /** Puts what is still in memory. */
+    /** Writes the pending batch. */
     void apply() {
         int count = batch.count();
         if (store != null) {
@@ -104,7 +105,7 @@ final class EntryWriter implements AutoCloseable {
         batch.clear();
     }
 
-    /** Gives up a large value that did not end well. */
+    /** Aborts an unfinished large value. */
     @Override
     public void close() {
         BlobWriter writer = large;
@@ -114,31 +115,30 @@ final class EntryWriter implements AutoCloseable {
         }
     }
 
-    /** Notes that something in the file is no entry; the first ones are listed. */
-    void refuse(long line, String why) {
+    /** Counts an invalid entry. Messages are kept for the first few. */
+    void reject(long line, String why) {
         close();
-        refused++;
-        if (refusals.size() < REFUSALS_SHOWN) {
-            refusals.add("line " + line + ": " + why);
+        rejected++;
+        if (rejections.size() < MAX_REJECTIONS_SHOWN) {
+            rejections.add("line " + line + ": " + why);
         }
     }
 
-    /** The first of what was refused, by lines. */
-    List<String> refusals() {
-        return refusals;
+    /** Returns the messages for the first rejected entries, with their line numbers. */
+    List<String> rejections() {
+        return rejections;
     }
 
-    /** How many were refused. */
-    long refused() {
-        return refused;
+    long rejected() {
+        return rejected;
     }
 
-    /** How many are in the store. */
+    /** Returns the number of entries written. */
     long put() {
         return put;
     }
 
-    /** How many of those had expired before. */
+    /** Returns the number of written entries that had already expired. */
     long expired() {
         return expired;
     }

@@ -10,7 +10,7 @@ import io.stave.cli.common.Json;
 import io.stave.cli.common.ReportingVisitor;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code stave export}: all entries as JSON lines. */
+/** {@code stave export}: writes all entries as JSON Lines. */
 @Command(
         name = "export",
         header = "Write all entries as JSON, one per line.",
@@ -31,9 +31,9 @@ import picocli.CommandLine.Parameters;
             "Writes keys and values as text if they are UTF-8, else in base64 as 'key64' and 'value64',"
                     + " and 'expires' for entries that expire. Values of more than 16 MiB are always in base64;"
                     + " versions are not exported. The last line is the number of entries, so that"
-                    + " 'stave import' notices an incomplete file. The export shows the store at one point in time,"
+                    + " 'stave import' can detect truncation. The export is a point-in-time snapshot,"
                     + " even while another process writes; it fails if a value of more than 16 MiB is"
-                    + " replaced meanwhile. Damaged records are reported on standard error and left out; the exit"
+                    + " replaced meanwhile. Damaged records are reported on standard error and skipped; the exit"
                     + " code is then 3.",
             ""
         },
@@ -46,13 +46,13 @@ import picocli.CommandLine.Parameters;
         })
 public final class ExportCommand extends StoreCommand {
 
-    private static final int BUFFER = 1 << 16;
+    private static final int BUFFER_SIZE = 1 << 16;
 
-    /** What the first line calls it. */
+    /** The format name in the header line. */
     static final String FORMAT = "stave-export";
 
-    /** What a file is called that is standard input or output. */
-    static final Path STANDARD = Path.of("-");
+    /** The file name that means standard input or output. */
+    static final Path STANDARD_STREAM = Path.of("-");
 
     @Parameters(
             index = "1",
@@ -61,19 +61,18 @@ public final class ExportCommand extends StoreCommand {
             description = "The file to write. Default, or '-': standard output.")
     private @Nullable Path file;
 
-    /** Writes to a terminal. */
     public ExportCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected int run(Progress progress) throws IOException {
+    protected int run(ProgressReporter progress) throws IOException {
         try (ReadOnlyStave store = openReadOnly(progress);
                 OutputStream out = open();
                 JsonGenerator json = Json.FACTORY.createGenerator(out)) {
             json.setRootValueSeparator(null);
             progress.begin("exporting");
-            Writing writing = new Writing(store, json, progress);
+            ExportVisitor writing = new ExportVisitor(store, json, progress);
             writing.line(() -> {
                 json.writeNumberField("schema", Json.SCHEMA);
                 json.writeStringField("format", FORMAT);
@@ -87,25 +86,25 @@ public final class ExportCommand extends StoreCommand {
     }
 
     private OutputStream open() throws IOException {
-        // The JSON generator has a buffer of its own, but a small one, and standard output is flushed at each write.
-        boolean standard = file == null || file.equals(STANDARD);
-        return new BufferedOutputStream(standard ? terminal.bytesOut() : Files.newOutputStream(file), BUFFER);
+        // The JSON generator's buffer is small, and standard output flushes on every write.
+        boolean standard = file == null || file.equals(STANDARD_STREAM);
+        return new BufferedOutputStream(standard ? terminal.bytesOut() : Files.newOutputStream(file), BUFFER_SIZE);
     }
 
     private interface Fields {
         void write() throws IOException;
     }
 
-    /** Writes the live ones. */
-    private final class Writing extends ReportingVisitor {
+    /** Writes the live records. */
+    private final class ExportVisitor extends ReportingVisitor {
         private final ReadOnlyStave store;
         private final JsonGenerator json;
-        private final Progress progress;
+        private final ProgressReporter progress;
         private final long total;
         private long done;
         private long entries;
 
-        Writing(ReadOnlyStave store, JsonGenerator json, Progress progress) {
+        ExportVisitor(ReadOnlyStave store, JsonGenerator json, ProgressReporter progress) {
             super(terminal);
             this.store = store;
             this.json = json;
@@ -113,7 +112,7 @@ public final class ExportCommand extends StoreCommand {
             this.total = store.stats().space().diskBytes();
         }
 
-        /** Writes an object as a line. */
+        /** Writes one JSON object on its own line. */
         void line(Fields fields) throws IOException {
             json.writeStartObject();
             fields.write();
@@ -144,12 +143,12 @@ public final class ExportCommand extends StoreCommand {
             }
         }
 
-        /** Reads it twice: what does not verify is to be left out whole. */
+        /** Reads the value twice, so that a corrupt value is skipped entirely rather than written in part. */
         private void writeLarge(StoredRecord record) throws IOException {
             byte[] key = record.key();
             try (BlobReader value = store.openReader(key)) {
                 if (value == null) {
-                    entries--; // it has expired since
+                    entries--; // expired in the meantime
                     return;
                 }
                 LargeValues.verify(value.stream());
@@ -161,7 +160,7 @@ public final class ExportCommand extends StoreCommand {
             try {
                 line(() -> EntryJson.writeLarge(json, key, value.stream(), value.expiry()));
             } catch (CorruptionException e) {
-                // Half of it is written, and it verified a moment ago.
+                // The value verified a moment ago, and part of it has already been written.
                 throw new CommandException(ExitCode.CORRUPTION, "the export is not complete: " + e.getMessage());
             }
         }

@@ -3,11 +3,11 @@ package io.stave.cli.data;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.stave.BlobReader;
 import io.stave.ReadOnlyStave;
-import io.stave.cli.common.ByteForm;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.Json;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
@@ -15,7 +15,7 @@ import java.io.IOException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code stave get}: the value of a key. */
+/** {@code stave get}: prints the value of a key. */
 @Command(
         name = "get",
         header = "Print the value of a key.",
@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
             "",
             "Examples:",
             "  stave get my-store planet",
-            "  stave get my-store 0x00ff > value.bin   a key of two bytes, in hexadecimal",
+            "  stave get my-store 0x00ff > value.bin   a two-byte key, in hexadecimal",
             "  stave get --json my-store planet        with version and expiry"
         })
 public final class GetCommand extends KeyCommand {
@@ -42,20 +42,19 @@ public final class GetCommand extends KeyCommand {
     @Option(names = "--raw", description = "Write exactly the bytes of the value, even to a terminal.")
     private boolean raw;
 
-    /** Writes to a terminal. */
     public GetCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected int run(Progress progress) throws IOException {
+    protected int run(ProgressReporter progress) throws IOException {
         byte[] key = key();
         try (ReadOnlyStave store = openReadOnly(progress);
                 BlobReader value = LargeValues.open(store, key)) {
             progress.close();
             if (value == null) {
-                refuseServer(store);
-                throw new CommandException(ExitCode.FAILED, "there is no key " + form().show(key));
+                rejectServerStore(store);
+                throw new CommandException(ExitCode.FAILED, "key not found: " + form().show(key));
             }
             if (json) {
                 printJson(key, value);
@@ -69,27 +68,27 @@ public final class GetCommand extends KeyCommand {
     }
 
     private void printLarge(BlobReader value) throws IOException {
-        if (!raw && (form() != ByteForm.AUTO || terminal.attended())) {
+        if (!raw && (form() != ByteEncoding.AUTO || terminal.interactive())) {
             throw new CommandException(
                     ExitCode.FAILED,
-                    "the value has " + Units.bytes(value.size())
-                            + ", too much to be shown: write it as it is into a file, or anywhere with --raw");
+                    "the value is " + Units.bytes(value.size())
+                            + ", too large to display: redirect the raw bytes to a file, or use --raw");
         }
         LargeValues.copy(value.stream(), terminal.bytesOut());
     }
 
     private void print(byte[] value) {
-        boolean asked = form() != ByteForm.AUTO;
-        if (raw || (!asked && !terminal.attended())) {
+        boolean asked = form() != ByteEncoding.AUTO;
+        if (raw || (!asked && !terminal.interactive())) {
             terminal.out().write(value, 0, value.length);
             terminal.out().flush();
             return;
         }
-        String text = asked ? null : ByteForm.text(value);
+        String text = asked ? null : ByteEncoding.text(value);
         terminal.out().println(text != null && readable(text) ? text.stripTrailing() : form().show(value));
     }
 
-    /** Text of several lines is, too; it only cannot be typed in again. */
+    /** Multi-line text counts as readable here, although it cannot be passed back as an argument. */
     private static boolean readable(String text) {
         return text.indexOf('\r') < 0
                 && text.lines().allMatch(line -> Text.safe(line).equals(line));

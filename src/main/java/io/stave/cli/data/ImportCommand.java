@@ -4,7 +4,7 @@ import io.stave.Stave;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
@@ -21,24 +21,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code stave import}: puts the entries of a file. */
+/** {@code stave import}: loads entries from a file. */
 @Command(
         name = "import",
-        header = "Put the entries of a file: an export, JSON, CSV or TSV.",
+        header = "Load entries from a file: an export, JSON, CSV or TSV.",
         description = {
             "",
-            "Reads what 'stave export' wrote; JSON objects, one after another or in an array; and tables with a header,"
-                    + " whose columns are separated by commas, semicolons, tabs or '|'. An entry has the fields 'key'"
-                    + " and 'value' as text, or 'key64' and 'value64' in base64. It expires if it has a time in"
-                    + " 'expires' or 'expiry', or a 'ttl' in seconds or like 90m. A value that is a number, an object"
-                    + " or the like is stored as the JSON that stands there.",
+            "Accepts the output of 'stave export'; JSON objects, concatenated or in an array; and tables with a header row, separated by commas, semicolons, tabs or '|'. An entry has the fields 'key' and 'value' as text, or 'key64' and 'value64' in base64. To make it expire, give a timestamp in 'expires' or 'expiry', or a 'ttl' in seconds or with a unit, such as 90m. JSON values other than strings are stored verbatim as JSON text.",
             "",
-            "What is no entry is refused with its line, the rest is put, and the command exits with 1. What the store"
-                    + " holds under other keys stays. The text is UTF-8 unless a byte-order mark or --encoding says"
-                    + " otherwise. Takes the lock of the store.",
+            "Invalid entries are reported with their line numbers; the rest are imported, and the exit code is 1. Other keys in the store are unaffected. Input is UTF-8 unless a byte-order mark or --encoding says otherwise. Takes the store's lock.",
             "",
-            "What Redis holds goes into a running server: with the jar of the server, 'stave import redis: --help' tells"
-                    + " how.",
+            "Redis data is imported into a running server instead: see 'stave import redis: --help', which requires the server jar.",
             ""
         },
         footer = {
@@ -62,7 +55,7 @@ public final class ImportCommand extends StoreCommand {
     @Option(names = "--create", description = "Create the store if it does not exist.")
     private boolean create;
 
-    @Option(names = "--dry-run", description = "Show what would be put and refused, and change nothing.")
+    @Option(names = "--dry-run", description = "Show what would be imported and rejected, and change nothing.")
     private boolean dryRun;
 
     @Option(
@@ -79,28 +72,29 @@ public final class ImportCommand extends StoreCommand {
             description = "The field or column that holds the values.")
     private String valueField = "value";
 
-    @Option(names = "--map", description = "Each field of a JSON object is an entry: its name is the key.")
+    @Option(
+            names = "--map",
+            description = "Import each field of a JSON object as an entry, with the field name as key.")
     private boolean map;
 
     @Option(
             names = "--encoding",
             paramLabel = "NAME",
             defaultValue = "UTF-8",
-            description = "How text without a byte-order mark is encoded, for example windows-1252.")
+            description = "Encoding of input without a byte-order mark, for example windows-1252.")
     private Charset encoding = StandardCharsets.UTF_8;
 
-    /** Writes to a terminal. */
     public ImportCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected int run(Progress progress) throws IOException {
-        if (ExportCommand.STANDARD.equals(file)) {
+    protected int run(ProgressReporter progress) throws IOException {
+        if (ExportCommand.STANDARD_STREAM.equals(file)) {
             file = null;
         }
         if (!create) {
-            Path unused = store(); // complains if there is none, before anybody types an entry
+            Path unused = store(); // fail on a missing store before waiting for input
         }
         try (InputStream in = file == null ? Terminal.in() : Files.newInputStream(file);
                 TextInput text = new TextInput(in, encoding)) {
@@ -112,10 +106,10 @@ public final class ImportCommand extends StoreCommand {
             if (line != null && line.matches("(?s)(REDIS|VALKEY)0\\d\\d.*")) {
                 throw new CommandException(
                         ExitCode.FAILED,
-                        "this is a dump of Redis, which goes into a running server and not into a store: "
+                        "this is a Redis dump, which must be imported into a running server, not a store: "
                                 + "'stave import " + (file == null ? "-" : file) + "'");
             }
-            boolean unused = text.again();
+            boolean unused = text.unreadLine();
             if (line != null && line.stripLeading().matches("(?s)[{\\[].*")) {
                 return readJson(text, entry, progress);
             }
@@ -123,30 +117,30 @@ public final class ImportCommand extends StoreCommand {
         }
     }
 
-    private int readJson(TextInput text, EntryBuilder entry, Progress progress) throws IOException {
+    private int readJson(TextInput text, EntryBuilder entry, ProgressReporter progress) throws IOException {
         JsonEntries entries = new JsonEntries(text, entry, map);
         EntryWriter writer = write(text, progress, entries::read);
-        return report(writer, entry, entries.contradiction(writer.put() + writer.refused()));
+        return report(writer, entry, entries.countMismatch(writer.put() + writer.rejected()));
     }
 
-    private int readTable(TextInput text, EntryBuilder entry, Progress progress) throws IOException {
+    private int readTable(TextInput text, EntryBuilder entry, ProgressReporter progress) throws IOException {
         CsvEntries entries = new CsvEntries(text, entry);
-        int above = entries.findHeader(); // before a store is made for a file that has none
+        int above = entries.findHeader(); // fail on a missing header before creating the store
         EntryWriter writer = write(text, progress, entries::read);
         if (above > 0) {
-            note("left out " + Units.counted(above, "line") + " above the names of the columns");
+            note("skipped " + Units.counted(above, "line") + " above the header");
         }
         return report(writer, entry, "");
     }
 
-    /** Reads entries and gives them to a writer; runs something after each. */
-    private interface Reading {
+    /** Feeds entries to a writer, calling {@code step} after each one. */
+    private interface EntrySource {
         void read(EntryWriter writer, Runnable step) throws IOException;
     }
 
-    private EntryWriter write(TextInput text, Progress progress, Reading reading) throws IOException {
+    private EntryWriter write(TextInput text, ProgressReporter progress, EntrySource reading) throws IOException {
         long bytes = file == null ? 0 : Files.size(file);
-        try (Stave store = dryRun ? null : openForEntries(create, progress);
+        try (Stave store = dryRun ? null : openForWriting(create, progress);
                 EntryWriter writer = new EntryWriter(store)) {
             progress.begin("importing");
             reading.read(writer, () -> progress.at(text.bytesRead(), bytes));
@@ -158,25 +152,25 @@ public final class ImportCommand extends StoreCommand {
     }
 
     private int report(EntryWriter writer, EntryBuilder entry, String contradiction) {
-        if (!entry.leftOut().isEmpty()) {
-            note("left out other fields than keys, values and times of expiry: " + entry.leftOut());
+        if (!entry.ignoredFields().isEmpty()) {
+            note("ignored fields other than key, value and expiry: " + entry.ignoredFields());
         }
         String put = (dryRun ? "would put " : "put ")
                 + Units.count(writer.put())
                 + (writer.put() == 1 ? " entry" : " entries")
-                + (writer.expired() == 0 ? "" : ", " + Units.count(writer.expired()) + " of them expired already");
-        if (writer.refused() == 0 && contradiction.isEmpty()) {
+                + (writer.expired() == 0 ? "" : ", " + Units.count(writer.expired()) + " of them already expired");
+        if (writer.rejected() == 0 && contradiction.isEmpty()) {
             terminal.out().println(put);
             return ExitCode.OK;
         }
-        List<String> lines = new ArrayList<>(writer.refusals());
-        if (writer.refused() > lines.size()) {
-            lines.add("and " + Units.count(writer.refused() - lines.size()) + " more");
+        List<String> lines = new ArrayList<>(writer.rejections());
+        if (writer.rejected() > lines.size()) {
+            lines.add("and " + Units.count(writer.rejected() - lines.size()) + " more");
         }
         if (!contradiction.isEmpty()) {
             lines.add(contradiction);
         }
-        lines.add(put + ", refused " + Units.count(writer.refused()));
+        lines.add(put + ", rejected " + Units.count(writer.rejected()));
         throw new CommandException(ExitCode.FAILED, String.join("\n", lines));
     }
 

@@ -17,13 +17,14 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads entries from JSON: objects one after another, in an array or not, or one object whose fields are the entries.
- * What is no JSON costs the lines up to the next object; within an array or a map nobody knows where that begins, and
- * reading ends.
+ * Reads entries from JSON: a sequence or array of objects, or one object whose fields are the entries.
+ *
+ * <p>After a syntax error, reading resumes at the next object. Inside an array or map that point cannot be determined,
+ * so reading stops.
  */
 final class JsonEntries {
 
-    /** Does not remember the names of fields: there may be millions, if they are keys. */
+    /** Does not canonicalize field names: if they are keys, there may be millions. */
     private static final JsonFactory FACTORY = Json.FACTORY
             .rebuild()
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
@@ -36,24 +37,24 @@ final class JsonEntries {
     private final EntryBuilder entry;
     private final boolean fieldsAreEntries;
 
-    /** How many characters had been read when the parser began. */
+    /** The character offset at which the current parser started. */
     private long parsedFrom;
 
-    /** Where the object, or the entry of a map, begins that is being read; 0 between two of them. */
+    /** The line on which the current object or map entry starts; 0 between entries. */
     private long line;
 
     private boolean inArray;
     private boolean exported;
-    private long announced = UNKNOWN;
+    private long declaredCount = UNKNOWN;
 
-    /** Takes an object for an entry, or each of its fields for one. */
+    /** Treats each object as an entry, or each field if {@code fieldsAreEntries} is set. */
     JsonEntries(TextInput input, EntryBuilder entry, boolean fieldsAreEntries) {
         this.input = input;
         this.entry = entry;
         this.fieldsAreEntries = fieldsAreEntries;
     }
 
-    /** Reads to the end of the file, and runs something after each object. */
+    /** Reads to the end of the file, calling {@code step} after each object. */
     void read(EntryWriter writer, Runnable step) throws IOException {
         boolean more = true;
         while (more) {
@@ -64,15 +65,15 @@ final class JsonEntries {
             } catch (JsonProcessingException | MalformedEntryException e) {
                 more = recover(e, writer);
             } catch (OutOfMemoryError e) {
-                writer.refuse(line == 0 ? input.line() : line, TextInput.TOO_LONG);
+                writer.reject(line == 0 ? input.line() : line, TextInput.OUT_OF_MEMORY_MESSAGE);
                 more = false;
             }
         }
     }
 
     /**
-     * Reads to the end of the file, or to that of a line that ends with a comma, as cut out of an array: there the JSON
-     * ends.
+     * Parses to the end of the file. Stops early and returns true at a line with a trailing comma, as if copied from an
+     * array, because the rest needs a new parser.
      */
     private boolean parse(JsonParser json, EntryWriter writer, Runnable step) throws IOException {
         line = 0;
@@ -88,12 +89,12 @@ final class JsonEntries {
                 inArray = false;
             } else {
                 json.skipChildren();
-                writer.refuse(line, "not a JSON object");
+                writer.reject(line, "not a JSON object");
             }
             line = 0;
             step.run();
             if (!inArray
-                    && input.isCommaLeft(parsedFrom + json.currentLocation().getCharOffset())) {
+                    && input.isTrailingComma(parsedFrom + json.currentLocation().getCharOffset())) {
                 input.skipLine();
                 return true;
             }
@@ -101,22 +102,22 @@ final class JsonEntries {
         return false;
     }
 
-    /** Goes to where the next object may begin; false if that cannot be known. */
+    /** Skips to where the next object may start. Returns false if that cannot be determined. */
     private boolean recover(IOException failure, EntryWriter writer) throws IOException {
         long at = input.line();
         long from = line == 0 ? at : line;
         String why = explain(failure);
         if (inArray || fieldsAreEntries) {
-            writer.refuse(from, why + "; nothing behind it was read");
+            writer.reject(from, why + "; the rest of the file was not read");
             return false;
         }
         if (from == at) {
-            writer.refuse(from, why);
+            writer.reject(from, why);
             input.skipLine();
             return true;
         }
-        // An object that breaks off is noticed in the line behind it, which may be a good one.
-        if (!input.again()) {
+        // A truncated object is only detected on the following line, which may itself be valid.
+        if (!input.unreadLine()) {
             input.skipLine();
         }
         String next = input.nextLine();
@@ -124,17 +125,17 @@ final class JsonEntries {
             next = input.nextLine();
         }
         long to = next == null ? input.line() : input.line() - 1;
-        writer.refuse(from, why + (to == from ? "" : " (passed over up to line " + to + ")"));
-        return next != null && input.again();
+        writer.reject(from, why + (to == from ? "" : " (skipped to line " + to + ")"));
+        return next != null && input.unreadLine();
     }
 
     private String explain(IOException failure) {
-        String flaw = input.flaw(input.lastLine());
+        String flaw = input.encodingError(input.lastLine());
         if (flaw != null) {
             return flaw;
         }
         if (failure instanceof StreamConstraintsException) {
-            return "it has a text of more than " + TextInput.LONGEST_TEXT + " characters, or is nested too deep";
+            return "a string exceeds " + TextInput.MAX_TEXT_LENGTH + " characters, or nesting is too deep";
         }
         if (failure instanceof JsonProcessingException parsing) {
             return "not JSON: " + parsing.getOriginalMessage();
@@ -180,12 +181,12 @@ final class JsonEntries {
             if (schema > Json.SCHEMA) {
                 throw new CommandException(
                         ExitCode.FAILED,
-                        "the file has schema " + schema + ", which is of a newer release; this one knows "
+                        "the file has schema " + schema + ", from a newer release; this release supports schema "
                                 + Json.SCHEMA);
             }
             exported = true;
         } else if (entry.isEmpty() && entries != UNKNOWN) {
-            announced = entries;
+            declaredCount = entries;
         } else {
             put(writer);
         }
@@ -195,22 +196,20 @@ final class JsonEntries {
         try {
             writer.put(entry.end());
         } catch (MalformedEntryException e) {
-            writer.refuse(line, String.valueOf(e.getMessage()));
+            writer.reject(line, String.valueOf(e.getMessage()));
         }
     }
 
-    /**
-     * Takes what the parser is at: a text as it is, a number, a boolean, an object or an array as the JSON that it is.
-     */
+    /** Reads the current value: a string as its text, any other type as its JSON source. */
     private void value(JsonParser json, Field field, EntryWriter writer) throws IOException {
         JsonToken token = json.currentToken();
         boolean time = field == Field.EXPIRES || field == Field.TTL;
         if (token == JsonToken.VALUE_NULL) {
             if (!time) {
-                entry.refuse("'" + json.currentName() + "' is null");
+                entry.reject("'" + json.currentName() + "' is null");
             }
         } else if (token == JsonToken.VALUE_STRING && field == Field.VALUE64) {
-            LargeInput bytes = new LargeInput(entry, writer);
+            SpillingValueStream bytes = new SpillingValueStream(entry, writer);
             try {
                 int unused = json.readBinaryValue(bytes);
             } catch (IllegalArgumentException e) {
@@ -225,35 +224,34 @@ final class JsonEntries {
             json.skipChildren();
             entry.set(field, input.kept(parsedFrom + json.currentLocation().getCharOffset()));
         } else {
-            entry.refuse("'" + json.currentName() + "' is neither a text nor a number");
+            entry.reject("'" + json.currentName() + "' must be a string or a number");
             json.skipChildren();
         }
     }
 
-    /** What the file says of itself and is not so; empty if all is well. */
-    String contradiction(long found) {
-        if (exported && announced == UNKNOWN) {
-            return "the file was cut off: its last line does not say how many entries it has";
+    /** Checks the entry count against the export's trailer. Returns an error message, or an empty string. */
+    String countMismatch(long found) {
+        if (exported && declaredCount == UNKNOWN) {
+            return "the file is truncated: the final line with the entry count is missing";
         }
-        return announced == UNKNOWN || announced == found
+        return declaredCount == UNKNOWN || declaredCount == found
                 ? ""
-                : "the file says it has " + Units.count(announced) + " entries, and " + Units.count(found)
-                        + " were in it";
+                : "the file declares " + Units.count(declaredCount) + " entries, but contains " + Units.count(found);
     }
 
-    /** Takes a value of unknown length: into memory as long as it is short, and from then on into the store. */
-    private static final class LargeInput extends OutputStream {
+    /** Buffers a value of unknown length in memory, and switches to streaming it into the store once it is large. */
+    private static final class SpillingValueStream extends OutputStream {
 
-        /** A power of two: so it grows to 16 MiB, and not to more. */
-        private static final int FIRST_CAPACITY = 1 << 14;
+        /** A power of two, so that doubling stops at exactly 16 MiB. */
+        private static final int INITIAL_CAPACITY = 1 << 14;
 
         private final EntryBuilder entry;
         private final EntryWriter writer;
-        private ByteArrayOutputStream begin = new ByteArrayOutputStream(FIRST_CAPACITY);
+        private ByteArrayOutputStream begin = new ByteArrayOutputStream(INITIAL_CAPACITY);
         private @Nullable OutputStream store;
 
-        /** The value of an entry whose key has been read already, if it is a large one. */
-        LargeInput(EntryBuilder entry, EntryWriter writer) {
+        /** For a large value, the entry's key must already have been read. */
+        SpillingValueStream(EntryBuilder entry, EntryWriter writer) {
             this.entry = entry;
             this.writer = writer;
         }
@@ -274,12 +272,12 @@ final class JsonEntries {
         }
 
         private OutputStream begin() throws IOException {
-            if (entry.isRefused()) {
+            if (entry.isRejected()) {
                 return OutputStream.nullOutputStream();
             }
             byte[] key = entry.key();
             if (key == null) {
-                throw new MalformedEntryException("a value of more than 16 MiB stands before its key");
+                throw new MalformedEntryException("the key must precede a value larger than 16 MiB");
             }
             OutputStream begun = writer.large(key, entry.expires());
             begin.writeTo(begun);
@@ -287,7 +285,7 @@ final class JsonEntries {
             return begun;
         }
 
-        /** The value; null if it is in the store. */
+        /** Returns the value, or null if it was streamed to the store. */
         byte @Nullable [] value() {
             return store == null ? begin.toByteArray() : null;
         }

@@ -1,7 +1,7 @@
 package io.stave.cli.data;
 
 import io.stave.Stave;
-import io.stave.cli.common.ByteForm;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.Terminal;
@@ -9,13 +9,13 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** A command on one key. */
+/** Base class for commands that operate on a single key. */
 abstract class KeyCommand extends StoreCommand {
 
     @Parameters(
             index = "1",
             paramLabel = "KEY",
-            description = "The key: text, or '0x' and hexadecimal digits. For other forms see --utf8, --hex and"
+            description = "The key: text, or '0x' and hexadecimal digits. For other encodings see --utf8, --hex and"
                     + " --base64.")
     private @Nullable String key;
 
@@ -26,27 +26,26 @@ abstract class KeyCommand extends StoreCommand {
         super(terminal);
     }
 
-    /** How keys and values are written. */
-    final ByteForm form() {
+    final ByteEncoding form() {
         return bytes.form();
     }
 
-    /** The key that was given. */
+    /** Parses and validates the KEY argument. */
     final byte[] key() {
         byte[] parsed = parse("key", String.valueOf(key));
         if (parsed.length == 0 || parsed.length > Stave.MAX_KEY_LENGTH) {
-            throw usage("a key has 1 to " + Stave.MAX_KEY_LENGTH + " bytes, and this one " + parsed.length);
+            throw usage("a key must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + parsed.length);
         }
         return parsed;
     }
 
-    /** What was written on the command line, as bytes. */
+    /** Parses an argument in the selected encoding. */
     final byte[] parse(String what, String text) {
         try {
             return form().parse(text);
         } catch (IllegalArgumentException e) {
-            throw usage("the " + what + " is not in " + (form() == ByteForm.BASE64 ? "base64" : "hexadecimal") + ": "
-                    + text);
+            throw usage("the " + what + " is not valid " + (form() == ByteEncoding.BASE64 ? "base64" : "hexadecimal")
+                    + ": " + text);
         }
     }
 }

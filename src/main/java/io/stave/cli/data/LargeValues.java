@@ -13,26 +13,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Values that are too long to be held in memory. */
+/** Helpers for values that are too large to buffer in memory. */
 final class LargeValues {
 
-    private static final int PIECE = 1 << 18;
+    private static final int BUFFER_SIZE = 1 << 18;
 
-    /** A writer that pauses shows its last writes within a second. */
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** An idle writer makes its last writes visible within a second. */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private LargeValues() {}
 
-    /** Whether a value is not to be held in memory. */
+    /** Returns whether a value must be streamed. */
     static boolean isLarge(long length) {
         return length > Stave.MAX_VALUE_LENGTH;
     }
 
     /**
-     * Opens the value of a key, or a newer one if that was replaced meanwhile; null if the key is absent. A writer
-     * deletes the file of a value a moment before it shows what has taken its place, so that is waited for.
+     * Opens a key's value, or its replacement if it was just overwritten. Returns null if the key is absent. A writer
+     * deletes the old blob file slightly before the new value becomes visible, so this retries.
      */
     static @Nullable BlobReader open(ReadOnlyStave store, byte[] key) {
         long begun = System.nanoTime();
@@ -42,27 +42,26 @@ final class LargeValues {
             } catch (StoreIOException e) {
                 if (!store.refresh()) {
                     boolean gone = e.getCause() instanceof NoSuchFileException;
-                    if (!gone || System.nanoTime() - begun > PATIENCE_NANOS) {
+                    if (!gone || System.nanoTime() - begun > TIMEOUT_NANOS) {
                         throw e;
                     }
-                    LockSupport.parkNanos(PAUSE_NANOS);
+                    LockSupport.parkNanos(RETRY_DELAY_NANOS);
                 }
             }
         }
     }
 
-    /** Copies all of a stream to another. */
     static void copy(InputStream from, OutputStream to) throws IOException {
-        byte[] piece = new byte[PIECE];
+        byte[] piece = new byte[BUFFER_SIZE];
         for (int count = from.read(piece); count >= 0; count = from.read(piece)) {
             to.write(piece, 0, count);
         }
     }
 
     /**
-     * Reads all of a stream, to know that it can be read.
+     * Reads a stream to its end to verify it.
      *
-     * @throws CorruptionException if a chunk does not verify
+     * @throws CorruptionException if a chunk fails verification
      */
     static void verify(InputStream in) throws IOException {
         long unused = in.transferTo(OutputStream.nullOutputStream());

@@ -2,7 +2,7 @@ package io.stave.cli.data;
 
 import java.io.IOException;
 
-/** What was read is no entry, for a reason that the message gives to the user. */
+/** Thrown for an invalid input entry. The message is shown to the user. */
 final class MalformedEntryException extends IOException {
 
     private static final long serialVersionUID = 1L;

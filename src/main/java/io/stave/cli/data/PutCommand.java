@@ -5,7 +5,7 @@ import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.cli.common.Durations;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
@@ -25,7 +25,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "",
             "When the command exits with 0, the value is on stable storage. Values may have any length."
-                    + " Takes the lock of the store: exits with 4 if another process has it open for writing.",
+                    + " Takes the store's lock, and exits with 4 if another process has the store open for writing.",
             ""
         },
         footer = {
@@ -39,16 +39,16 @@ import picocli.CommandLine.Parameters;
         })
 public final class PutCommand extends KeyCommand {
 
-    private static final int PIECE = 1 << 18;
+    private static final int BUFFER_SIZE = 1 << 18;
 
     @Parameters(
             index = "2",
             arity = "0..1",
             paramLabel = "VALUE",
-            description = "The value, in the same form as the key. Default: all bytes of standard input.")
+            description = "The value, encoded like the key. Default: read from standard input.")
     private @Nullable String value;
 
-    @Option(names = "--file", paramLabel = "FILE", description = "Take all bytes of this file as the value.")
+    @Option(names = "--file", paramLabel = "FILE", description = "Read the value from this file.")
     private @Nullable Path file;
 
     @Option(
@@ -60,15 +60,14 @@ public final class PutCommand extends KeyCommand {
     @Option(names = "--create", description = "Create the store if it does not exist.")
     private boolean create;
 
-    /** Writes to a terminal. */
     public PutCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected int run(Progress progress) throws IOException {
+    protected int run(ProgressReporter progress) throws IOException {
         byte[] key = key();
-        WriteOptions how = how();
+        WriteOptions how = writeOptions();
         if (value != null && file != null) {
             throw usage("give either a value or --file");
         }
@@ -79,17 +78,17 @@ public final class PutCommand extends KeyCommand {
             put(key, parse("value", value), InputStream.nullInputStream(), how, progress);
         } else {
             try (InputStream in = file == null ? Terminal.in() : Files.newInputStream(file)) {
-                // What is short is read before the store is locked: it may come from a command that needs the store.
+                // Read small values before locking the store: the command that produces them may need the lock.
                 put(key, in.readNBytes(Stave.MAX_VALUE_LENGTH), in, how, progress);
             }
         }
         return ExitCode.OK;
     }
 
-    /** Puts a value that begins with what was read, and goes on with what is in the stream. */
-    private void put(byte[] key, byte[] begin, InputStream more, WriteOptions how, Progress progress)
+    /** Puts a value that consists of {@code begin} followed by the rest of the stream. */
+    private void put(byte[] key, byte[] begin, InputStream more, WriteOptions how, ProgressReporter progress)
             throws IOException {
-        try (Stave store = openForEntries(create, progress);
+        try (Stave store = openForWriting(create, progress);
                 BlobWriter writer = store.openWriter(key, how)) {
             progress.begin("writing the value");
             long bytes = file == null ? 0 : Files.size(file);
@@ -97,7 +96,7 @@ public final class PutCommand extends KeyCommand {
             for (int count = begin.length; count >= 0; count = more.read(piece)) {
                 int unused = writer.write(ByteBuffer.wrap(piece, 0, count));
                 progress.at(writer.length(), bytes);
-                piece = piece == begin ? new byte[PIECE] : piece;
+                piece = piece == begin ? new byte[BUFFER_SIZE] : piece;
             }
             long length = writer.length();
             long version = writer.commit();
@@ -106,7 +105,7 @@ public final class PutCommand extends KeyCommand {
         }
     }
 
-    private WriteOptions how() {
+    private WriteOptions writeOptions() {
         WriteOptions how = WriteOptions.defaults();
         if (timeToLive == null) {
             return how;

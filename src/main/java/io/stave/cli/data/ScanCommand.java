@@ -5,14 +5,14 @@ import io.stave.CorruptionException;
 import io.stave.Range;
 import io.stave.ReadOnlyStave;
 import io.stave.StoredRecord;
-import io.stave.cli.common.ByteForm;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.ReportingVisitor;
 import io.stave.cli.common.ScanStopped;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Lines;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.LineBuffer;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
@@ -22,16 +22,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code stave scan}: all entries. */
+/** {@code stave scan}: lists entries. */
 @Command(
         name = "scan",
         header = "List keys and values.",
         description = {
             "",
-            "Prints a line for each key: the key, a tab, and the value. With --prefix, --from or --to only"
-                    + " these keys are read, and come in the order of their bytes; else the lines are in no"
-                    + " particular order. Of a large value, which has a file of its own, only the length is"
-                    + " printed. Takes no lock. Damaged records are reported on standard error and left out;"
+            "Prints a line for each key: the key, a tab, and the value. With --prefix, --from or --to, only matching keys are read, in byte order; otherwise the order is unspecified. For a large value stored in a blob file, only the length is printed. Takes no lock. Damaged records are reported on standard error and skipped;"
                     + " the exit code is then 3.",
             ""
         },
@@ -54,10 +51,10 @@ public final class ScanCommand extends StoreCommand {
             description = "Print only keys that start with this: text, or '0x' and hexadecimal digits.")
     private @Nullable String prefix;
 
-    @Option(names = "--from", paramLabel = "KEY", description = "Print only this key and those behind it, in order.")
+    @Option(names = "--from", paramLabel = "KEY", description = "Start at this key (inclusive), in key order.")
     private @Nullable String from;
 
-    @Option(names = "--to", paramLabel = "KEY", description = "Print only keys before this one, in order.")
+    @Option(names = "--to", paramLabel = "KEY", description = "Stop at this key (exclusive), in key order.")
     private @Nullable String to;
 
     @Option(names = "--limit", paramLabel = "COUNT", description = "Print at most this many entries.")
@@ -66,24 +63,23 @@ public final class ScanCommand extends StoreCommand {
     @Option(names = "--keys", description = "Print keys without values.")
     private boolean keysOnly;
 
-    /** Writes to a terminal. */
     public ScanCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected int run(Progress progress) throws IOException {
-        ByteForm form = bytes.form();
+    protected int run(ProgressReporter progress) throws IOException {
+        ByteEncoding form = bytes.form();
         byte[] begin = key(prefix, form);
         byte[] first = key(from, form);
         byte[] end = key(to, form);
         if (begin != null && (first != null || end != null)) {
-            throw usage("--prefix says already where to begin and to end: leave out --from and --to");
+            throw usage("--prefix cannot be combined with --from or --to");
         }
         try (ReadOnlyStave store = openReadOnly(progress);
-                Lines lines = new Lines(terminal.out())) {
+                LineBuffer lines = new LineBuffer(terminal.out())) {
             progress.close();
-            Listing listing = new Listing(lines, form);
+            PrintingVisitor listing = new PrintingVisitor(lines, form);
             if (limit <= 0) {
                 return ExitCode.OK;
             }
@@ -100,13 +96,13 @@ public final class ScanCommand extends StoreCommand {
         }
     }
 
-    /** Prints the live ones. */
-    private final class Listing extends ReportingVisitor {
-        private final Lines lines;
-        private final ByteForm form;
+    /** Prints the live records. */
+    private final class PrintingVisitor extends ReportingVisitor {
+        private final LineBuffer lines;
+        private final ByteEncoding form;
         private long count;
 
-        Listing(Lines lines, ByteForm form) {
+        PrintingVisitor(LineBuffer lines, ByteEncoding form) {
             super(terminal);
             this.lines = lines;
             this.form = form;
@@ -130,7 +126,7 @@ public final class ScanCommand extends StoreCommand {
             return record.inBlob() ? large(record.valueLength()) : form.show(record.value());
         }
 
-        /** A blob is not read: nobody wants to see megabytes. */
+        /** Blobs are too large to print, so they are not read. */
         private static String large(long length) {
             return "<large value of " + Units.counted(length, "byte") + ">";
         }
@@ -149,7 +145,7 @@ public final class ScanCommand extends StoreCommand {
                     return keys.hasNext() ? keys.next() : null;
                 } catch (CorruptionException e) {
                     byte[] key = keys.skipDamage();
-                    report(e, key == null ? "what lies behind it" : "the key " + form.show(key));
+                    report(e, key == null ? "the data after it" : "the key " + form.show(key));
                 }
             }
         }
@@ -160,7 +156,7 @@ public final class ScanCommand extends StoreCommand {
                 return;
             }
             try (BlobReader value = LargeValues.open(store, key)) {
-                if (value != null) { // else it has expired since
+                if (value != null) { // null if it expired in the meantime
                     line(key, "\t" + (value.inBlob() ? large(value.size()) : form.show(all(value))));
                 }
             } catch (CorruptionException e) {

@@ -19,38 +19,33 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text of a file, decoded strictly and read one line at a time: no call of {@link #read} goes beyond the end of a
- * line, so that a parser has never taken more than the line it is at, and {@link #line} is right whenever it reports
- * something.
+ * A strictly decoding, line-oriented reader. {@link #read} never crosses a line boundary, so a parser cannot read ahead
+ * of its current line and {@link #line} is accurate when it reports an error.
  *
- * <p>A byte that the encoding does not know becomes half of a surrogate pair, which no text has by itself. So it hurts
- * only the line it is in, and there only if it is in something that is stored.
+ * <p>An undecodable byte is mapped to a lone surrogate, which valid text never contains. It therefore invalidates only
+ * its own line, and only if it occurs in a field that is imported.
  */
 final class TextInput extends Reader {
 
-    /** How many characters a parser may collect for one value: 16 MiB in base64, with something to spare. */
-    static final int LONGEST_TEXT = 1 << 25;
+    /** Maximum number of characters buffered for one value: 16 MiB in base64, plus headroom. */
+    static final int MAX_TEXT_LENGTH = 1 << 25;
 
-    /**
-     * Why the entry is refused that took all of the memory. Nothing behind it is read: who knows how much of it there
-     * is.
-     */
-    static final String TOO_LONG =
-            "it does not fit into the memory that Java may use, which -Xmx2g makes 2 GiB; nothing"
-                    + " behind it was read";
+    /** The error for an entry that exhausts the heap. Reading stops, because the entry's extent is unknown. */
+    static final String OUT_OF_MEMORY_MESSAGE =
+            "entry does not fit in the Java heap (-Xmx2g raises it to 2 GiB); the rest of the file was not read";
 
     private static final int CAPACITY = 1 << 16;
     private static final char BAD_BYTE = '\uDC00';
 
-    /** The marks by the encodings they stand for; that of UTF-32 begins like that of UTF-16. */
-    private static final Map<String, String> MARKS = new LinkedHashMap<>();
+    /** Maps byte-order marks to encodings. Order matters: the UTF-32LE mark starts with the UTF-16LE mark. */
+    private static final Map<String, String> BYTE_ORDER_MARKS = new LinkedHashMap<>();
 
     static {
-        MARKS.put("fffe0000", "UTF-32LE");
-        MARKS.put("0000feff", "UTF-32BE");
-        MARKS.put("efbbbf", "UTF-8");
-        MARKS.put("feff", "UTF-16BE");
-        MARKS.put("fffe", "UTF-16LE");
+        BYTE_ORDER_MARKS.put("fffe0000", "UTF-32LE");
+        BYTE_ORDER_MARKS.put("0000feff", "UTF-32BE");
+        BYTE_ORDER_MARKS.put("efbbbf", "UTF-8");
+        BYTE_ORDER_MARKS.put("feff", "UTF-16BE");
+        BYTE_ORDER_MARKS.put("fffe", "UTF-16LE");
     }
 
     private final InputStream in;
@@ -59,14 +54,14 @@ final class TextInput extends Reader {
     private long bytesRead;
     private boolean ended;
 
-    /** Text from {@code at} to {@code pieceEnd} is to be read next, what is behind that when it has been read. */
+    /** Decoded text. The current chunk runs from {@code at} to {@code chunkEnd}; the rest is read-ahead. */
     private final char[] text = new char[CAPACITY];
 
     private int at;
-    private int pieceEnd;
+    private int chunkEnd;
     private int textEnd;
 
-    /** Where the line begins that was read last; -1 if that has been overwritten. */
+    /** Offset of the start of the last line read, or -1 if it has been overwritten. */
     private int lineStart;
 
     private boolean lineComplete = true;
@@ -75,7 +70,7 @@ final class TextInput extends Reader {
     private long badBytes;
     private @Nullable StringBuilder kept;
 
-    /** Reads a file from its first byte; the encoding is for one without a byte-order mark. */
+    /** Reads a stream from its start. {@code encoding} applies only if there is no byte-order mark. */
     TextInput(InputStream in, Charset encoding) throws IOException {
         this.in = in;
         boolean more = true;
@@ -85,7 +80,7 @@ final class TextInput extends Reader {
         byte[] first = Arrays.copyOf(bytes.array(), Math.min(bytes.limit(), 4));
         String hex = HexFormat.of().formatHex(first);
         Charset charset = encoding;
-        for (Map.Entry<String, String> mark : MARKS.entrySet()) {
+        for (Map.Entry<String, String> mark : BYTE_ORDER_MARKS.entrySet()) {
             if (hex.startsWith(mark.getKey())) {
                 charset = Charset.forName(mark.getValue());
                 bytes.position(mark.getKey().length() / 2);
@@ -93,15 +88,17 @@ final class TextInput extends Reader {
             }
         }
         if (bytes.position() == 0 && encoding.equals(StandardCharsets.UTF_8)) {
-            charset = withoutMark(hex);
+            charset = guessCharset(hex);
         }
         decoder = charset.newDecoder()
                 .onMalformedInput(CodingErrorAction.REPORT)
                 .onUnmappableCharacter(CodingErrorAction.REPORT);
     }
 
-    /** JSON begins with an ASCII character, which tells UTF-16 from UTF-8. Of other files the user has to say it. */
-    private static Charset withoutMark(String hex) {
+    /**
+     * JSON starts with an ASCII character, which distinguishes UTF-16 from UTF-8. Other files need {@code --encoding}.
+     */
+    private static Charset guessCharset(String hex) {
         if (hex.startsWith("1f8b")) {
             throw new CommandException(
                     ExitCode.FAILED, "the file is compressed: use 'gunzip -c FILE | stave import STORE'");
@@ -125,113 +122,108 @@ final class TextInput extends Reader {
         return StandardCharsets.UTF_8;
     }
 
-    /** The line that was read last, from 1. */
+    /** Returns the 1-based number of the last line read. */
     long line() {
         return line;
     }
 
-    /** How many bytes of the file have been taken. */
     long bytesRead() {
         return bytesRead;
     }
 
-    /** How many characters have been read. */
     long charsRead() {
         return charsRead;
     }
 
     @Override
     public int read(char[] to, int offset, int count) throws IOException {
-        if (at == pieceEnd && !nextPiece()) {
+        if (at == chunkEnd && !nextChunk()) {
             return -1;
         }
-        int length = Math.min(count, pieceEnd - at);
+        int length = Math.min(count, chunkEnd - at);
         System.arraycopy(text, at, to, offset, length);
         at += length;
         charsRead += length;
         StringBuilder keeping = kept;
         if (keeping != null) {
-            if (keeping.length() > LONGEST_TEXT) {
-                throw new MalformedEntryException("a value is longer than " + LONGEST_TEXT + " characters");
+            if (keeping.length() > MAX_TEXT_LENGTH) {
+                throw new MalformedEntryException("a value is longer than " + MAX_TEXT_LENGTH + " characters");
             }
             keeping.append(to, offset, length);
         }
         return length;
     }
 
-    /** Begins to keep what is read, from a character that was read with the last call. */
+    /** Starts capturing input at a character offset, which must lie within the last {@code read}. */
     void keep(long from) {
         int back = Math.toIntExact(charsRead - from);
         kept = new StringBuilder().append(text, at - back, back);
     }
 
-    /** What was read since {@link #keep}, up to a character that was read with the last call. */
+    /** Returns the text captured since {@link #keep}, up to an offset within the last {@code read}. */
     String kept(long to) {
         StringBuilder keeping = kept == null ? new StringBuilder() : kept;
         kept = null;
         return keeping.substring(0, keeping.length() - Math.toIntExact(charsRead - to));
     }
 
-    /** Reads the next line with its end, or as much of it as fits into memory; null if there is none. */
+    /** Returns the next line with its terminator, truncated to the buffer size, or null at the end of the file. */
     @Nullable
     String nextLine() throws IOException {
         skipLine();
-        if (!nextPiece()) {
+        if (!nextChunk()) {
             return null;
         }
-        String next = new String(text, at, pieceEnd - at);
-        at = pieceEnd;
+        String next = new String(text, at, chunkEnd - at);
+        at = chunkEnd;
         return next;
     }
 
-    /** Passes over what is left of the line that was read last. */
+    /** Skips the rest of the current line. */
     void skipLine() throws IOException {
         kept = null;
-        at = pieceEnd;
-        while (!lineComplete && nextPiece()) {
-            at = pieceEnd;
+        at = chunkEnd;
+        while (!lineComplete && nextChunk()) {
+            at = chunkEnd;
         }
     }
 
-    /** Has the line that was read last be read again, unless it was too long to be kept. */
-    boolean again() {
+    /** Rewinds to the start of the last line read. Returns false if it was too long to stay in the buffer. */
+    boolean unreadLine() {
         if (lineStart < 0 || line == 0) {
             return false;
         }
         kept = null;
         at = lineStart;
-        pieceEnd = lineStart;
+        chunkEnd = lineStart;
         lineComplete = true;
         line--;
         return true;
     }
 
-    /** The line that was read last, as far as it is in memory. */
+    /** Returns the last line read, as far as it is buffered. */
     String lastLine() {
-        return lineStart < 0 ? "" : new String(text, lineStart, pieceEnd - lineStart);
+        return lineStart < 0 ? "" : new String(text, lineStart, chunkEnd - lineStart);
     }
 
-    /**
-     * Whether there is nothing but a comma between a character that was read with the last call and the end of the
-     * line.
-     */
-    boolean isCommaLeft(long from) {
+    /** Returns whether only a comma remains on the line after an offset within the last {@code read}. */
+    boolean isTrailingComma(long from) {
         int next = at - Math.toIntExact(charsRead - from);
-        while (next < pieceEnd && text[next] == ' ') {
+        while (next < chunkEnd && text[next] == ' ') {
             next++;
         }
-        return next < pieceEnd
+        return next < chunkEnd
                 && text[next] == ','
                 && lineComplete
-                && new String(text, next + 1, pieceEnd - next - 1).isBlank();
+                && new String(text, next + 1, chunkEnd - next - 1).isBlank();
     }
 
     /**
-     * Why a text has no form in UTF-8, if it has none: half of a surrogate pair is in it, which may stand for a bad
-     * byte.
+     * Returns an error message if the text contains a lone surrogate, which may represent an undecodable byte;
+     * otherwise null.
      */
     @Nullable
-    String flaw(String part) {
+    String encodingError(String part) {
         for (int i = 0; i < part.length(); i++) {
             char c = part.charAt(i);
             if (Character.isHighSurrogate(c) && i + 1 < part.length() && Character.isLowSurrogate(part.charAt(i + 1))) {
@@ -239,21 +231,21 @@ final class TextInput extends Reader {
             } else if (Character.isSurrogate(c)) {
                 return badBytes > 0 && c >>> 8 == BAD_BYTE >>> 8
                         ? String.format(
-                                "the byte 0x%02X is not %s; another encoding can be named, as in --encoding windows-1252",
+                                "the byte 0x%02X is not %s; specify the encoding, for example --encoding windows-1252",
                                 c & 0xFF, decoder.charset().name())
-                        : String.format("\\u%04x is half of a surrogate pair, which has no form in UTF-8", (int) c);
+                        : String.format("\\u%04x is half of a surrogate pair and cannot be encoded in UTF-8", (int) c);
             }
         }
         return null;
     }
 
-    /** Finds the end of the line, or of what fits into memory; false at the end of the file. */
-    private boolean nextPiece() throws IOException {
-        int start = pieceEnd;
+    /** Advances to the end of the line or of the buffer. Returns false at the end of the file. */
+    private boolean nextChunk() throws IOException {
+        int start = chunkEnd;
         boolean begins = lineComplete;
         int end = lineEnd(start);
         if (start == textEnd && !bytes.hasRemaining() && !fill()) {
-            return false; // the last line stays in memory
+            return false; // keeps the last line buffered
         }
         if (end < 0) {
             System.arraycopy(text, start, text, 0, textEnd - start);
@@ -265,12 +257,12 @@ final class TextInput extends Reader {
         }
         lineComplete = end >= 0;
         at = start;
-        pieceEnd = lineComplete ? end : textEnd;
-        if (!lineComplete && pieceEnd > start + 1 && Character.isHighSurrogate(text[pieceEnd - 1])) {
-            pieceEnd--; // both halves of a pair are read together
+        chunkEnd = lineComplete ? end : textEnd;
+        if (!lineComplete && chunkEnd > start + 1 && Character.isHighSurrogate(text[chunkEnd - 1])) {
+            chunkEnd--; // do not split a surrogate pair
         }
         lineStart = begins ? start : -1;
-        if (pieceEnd == start) {
+        if (chunkEnd == start) {
             return false;
         }
         if (begins) {
@@ -279,7 +271,7 @@ final class TextInput extends Reader {
         return true;
     }
 
-    /** The place behind the next end of a line: LF, CR LF or CR; -1 if there is none in memory. */
+    /** Returns the offset after the next LF, CRLF or CR, or -1 if none is buffered. */
     private int lineEnd(int from) {
         for (int i = from; i < textEnd; i++) {
             if (text[i] == '\n') {
@@ -292,7 +284,7 @@ final class TextInput extends Reader {
         return -1;
     }
 
-    /** Decodes some more text; false if there is none, or no space for it. */
+    /** Decodes more text. Returns false at the end of the input or if the buffer is full. */
     private boolean decode() throws IOException {
         CharBuffer to = CharBuffer.wrap(text, textEnd, text.length - textEnd);
         while (to.hasRemaining()) {
@@ -310,7 +302,7 @@ final class TextInput extends Reader {
         return more;
     }
 
-    /** Takes more bytes of the file; false if nothing more will come. */
+    /** Reads more bytes. Returns false once the input is exhausted. */
     private boolean fill() throws IOException {
         if (ended) {
             return false;
@@ -320,7 +312,7 @@ final class TextInput extends Reader {
         ended = count < 0;
         bytesRead += Math.max(count, 0);
         bytes.position(bytes.position() + Math.max(count, 0)).flip();
-        // At the end the decoder has to look once more at what is left: half of a character.
+        // At the end of the input, the decoder must still see any incomplete character.
         return !ended || bytes.hasRemaining();
     }
 

@@ -1,4 +1,4 @@
-/** The commands for what a store holds: get, put, delete, scan, export, import. */
+/** Commands that read and write entries: get, put, delete, scan, changes, export and import. */
 @NullMarked
 package io.stave.cli.data;
 

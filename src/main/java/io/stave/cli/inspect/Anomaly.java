@@ -19,44 +19,43 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * Something in a file that is not what it should be.
+ * A problem found in a store file, with its consequences and the suggested fix.
  *
- * @param severity how bad it is
- * @param file the name of the file in the store
- * @param offset where in it, in bytes
- * @param expected what should be there
- * @param actual what is there
- * @param recovery what the next open does about it
- * @param advice what the reader may do
+ * @param severity how serious it is
+ * @param file the file's name within the store
+ * @param offset the byte offset in the file
+ * @param expected what should be at that offset
+ * @param actual what was found
+ * @param recovery how the next open handles it
+ * @param advice what the user can do
  */
 public record Anomaly(
         Severity severity, String file, long offset, String expected, String actual, String recovery, String advice) {
 
-    /** How bad an anomaly is. */
     public enum Severity {
-        /** As it should be after a crash or an upgrade: it costs time at most. */
+        /** Normal after a crash or an upgrade; costs time at most. */
         HARMLESS,
-        /** Bytes are not what was written, and nothing is lost: they say what can be found out otherwise. */
+        /** A hint or the saved keydir is corrupt. No data is lost, since both can be rebuilt. */
         ADVICE_LOST,
-        /** Bytes are not what was written, and what they held is lost here. */
+        /** Data is corrupt and cannot be recovered from this store. */
         DATA_LOST
     }
 
     /** The consequence of a damaged or missing hint. */
-    static final String SCANS = "no data is lost: the segment is scanned whenever this hint is needed";
+    static final String RECOVERY_SCANS_SEGMENT = "no data is lost: the segment is scanned whenever this hint is needed";
 
-    /** The same, if only the filter is wrong, in which merges look for keys. */
-    static final String NEEDS_NO_FILTER =
-            "an open does not need the filter; merges keep tombstones that they could drop with it";
+    /** The consequence of a damaged Bloom filter, which merges use to look up keys. */
+    static final String RECOVERY_WITHOUT_FILTER =
+            "opening the store does not need the filter; without it, merges keep tombstones they could otherwise drop";
 
-    /** The same, if only the index is wrong, by which keys are listed in order. */
-    static final String NEEDS_NO_INDEX =
-            "an open does not need the index; to list keys in order, the segment is read and sorted";
+    /** The consequence of a damaged hint index, which is used for ordered scans. */
+    static final String RECOVERY_WITHOUT_INDEX =
+            "opening the store does not need the index; ordered scans read and sort the segment instead";
 
     private static final Pattern PLAIN_PATH =
             Pattern.compile("(?!-)[\\p{L}\\p{N}_./:@+ " + (File.separatorChar == '\\' ? "\\\\" : "") + "-]+");
 
-    /** Tells each of them in full. */
+    /** Prints each anomaly with all its details. */
     static void show(List<Anomaly> anomalies, ReportPrinter printer) {
         Style style = printer.style();
         for (Anomaly anomaly : anomalies) {
@@ -68,7 +67,7 @@ public record Anomaly(
         }
     }
 
-    /** What there is to tell, by the names that people read. */
+    /** Returns the details by display label. */
     public Map<String, String> details() {
         Map<String, String> details = new LinkedHashMap<>();
         details.put("expected", expected);
@@ -83,33 +82,33 @@ public record Anomaly(
         return new Anomaly(severity, directory.resolve(file).toString(), offset, expected, actual, recovery, advice);
     }
 
-    /** What they tell the shell. */
+    /** Returns the exit code for these anomalies. */
     static int exitCode(List<Anomaly> anomalies) {
         return anomalies.stream().anyMatch(Anomaly::isCorruption) ? ExitCode.CORRUPTION : ExitCode.OK;
     }
 
-    /** Something wrong in a file that lies in no store. */
-    static Anomaly alone(String file, long offset, String expected, String actual) {
+    /** Damage in a file that is not part of a store. */
+    static Anomaly standalone(String file, long offset, String expected, String actual) {
         String recovery = "unknown: the file is not in a store";
         String advice =
                 switch (actual) {
-                    case "STAVESEG" -> "look at it with 'stave segment': it is a segment";
-                    case "STAVEHNT" -> "look at it with 'stave hint': it is a hint";
-                    default -> "copy the file again, or look at the one that the store has";
+                    case "STAVESEG" -> "this is a segment: inspect it with 'stave segment'";
+                    case "STAVEHNT" -> "this is a hint: inspect it with 'stave hint'";
+                    default -> "copy the file again, or inspect the original in the store";
                 };
         return new Anomaly(Severity.DATA_LOST, file, offset, expected, actual, recovery, advice);
     }
 
-    /** Something in a hint that does not verify, and what that means for an open. */
+    /** A hint that fails verification, with the consequence for recovery. */
     static Anomaly hint(SegmentFiles files, BadHintException bad, String recovery) {
         ListedSegment listed = files.listed();
         if (listed == null) {
-            return alone(files.hint(), bad.offset(), bad.expected(), bad.actual());
+            return standalone(files.hint(), bad.offset(), bad.expected(), bad.actual());
         }
         return hint(files.hint(), bad.offset(), bad.expected(), bad.actual(), recovery, rebuild(files, listed));
     }
 
-    /** Hints, and the keydir, only say what can be found out otherwise. */
+    /** Hints and the saved keydir are derived data, so damage to them loses nothing. */
     private static Anomaly hint(
             String file, long offset, String expected, String actual, String recovery, String advice) {
         return new Anomaly(Severity.ADVICE_LOST, file, offset, expected, actual, recovery, advice);
@@ -130,37 +129,36 @@ public record Anomaly(
     static Anomaly noHint(SegmentFiles files, ListedSegment segment) {
         boolean sealed = segment.isSealed();
         String expected = sealed ? "a hint for each sealed segment" : "no hint until the segment is sealed";
-        String recovery = sealed ? SCANS : "the next open scans the segment";
+        String recovery = sealed ? RECOVERY_SCANS_SEGMENT : "the next open scans the segment";
         String advice = sealed ? rebuild(files, segment) : "none needed";
         return new Anomaly(Severity.HARMLESS, files.hint(), 0, expected, "no file", recovery, advice);
     }
 
-    /** A hint that is believed and does not say what its segment holds. */
+    /** A hint that passes verification but does not match its segment. */
     static Anomaly different(SegmentFiles files, HintDiff.Result diff) {
         HintDiff.Difference first = diff.differences().get(0);
         String expected =
-                "at offset " + first.offset() + " of the segment, of key " + first.key() + ": " + first.segment();
+                "at offset " + first.offset() + " of the segment, key " + first.key() + ": " + first.segment();
         String others = diff.differing() == 1 ? "" : ", and " + (diff.differing() - 1) + " other differences";
-        String recovery = "none: the hint verifies, so it is believed";
+        String recovery = "none: the hint's checksums are valid, so it is trusted";
         String advice = "run '" + rebuildCommand(files, diff.segment().id()) + "', and report this as a bug";
         return hint(files.hint(), 0, expected, first.hint() + others, recovery, advice);
     }
 
-    /** A hint that an open has refused. */
+    /** A hint that recovery rejected. */
     static Anomaly rejected(RecoveryReport.RejectedHint hint) {
         String advice =
-                "run 'stave hint verify STORE' to see where it is wrong, and 'stave hint rebuild STORE' to repair it";
-        return hint(hint.fileName(), 0, "a hint that verifies", hint.reason(), SCANS, advice);
+                "run 'stave hint verify STORE' to locate the damage, and 'stave hint rebuild STORE' to repair it";
+        return hint(hint.fileName(), 0, "a valid hint", hint.reason(), RECOVERY_SCANS_SEGMENT, advice);
     }
 
     /** Damage in a segment. */
     static Anomaly of(CorruptionException damage, boolean hintGood) {
         String recovery = hintGood
-                ? "the next open does not notice, for it reads the hint; a read of a damaged key throws, and merges"
-                        + " leave the segment alone"
-                : "an open for writing refuses: nothing is changed before you decide";
-        String advice = "restore the file from a copy; or run 'stave repair STORE', which keeps all that verifies and"
-                + " names what is lost; and check the disk";
+                ? "the store opens normally from the hint; reading a damaged key fails, and merges skip the segment"
+                : "opening the store for writing fails and changes nothing";
+        String advice =
+                "restore the file from a backup, or run 'stave repair STORE', which keeps all intact records and lists what is lost; also check the disk";
         return lost(damage, recovery, advice);
     }
 
@@ -175,40 +173,41 @@ public record Anomaly(
                 advice);
     }
 
-    /** A segment that the MANIFEST lists and that is not there. */
+    /** A segment that is listed in the MANIFEST but missing. */
     static Anomaly missing(ListedSegment segment) {
         String length = segment.isSealed() ? " of " + segment.length() + " bytes" : "";
         String expected = "a segment" + length + " that the MANIFEST lists";
         return of(new CorruptionException(SegmentNames.segment(segment.id()), 0, expected, "no file"), false);
     }
 
-    /** A tail that no sync marker vouches for: what a crash leaves, or a write that is under way. */
+    /** A torn tail after the last sync marker, left by a crash or by a write in progress. */
     static Anomaly torn(String file, ScanResult tail) {
         String recovery =
-                "if no process is writing here, the next open cuts it off: it was never acknowledged as durable";
-        return new Anomaly(Severity.HARMLESS, file, tail.end(), tail.expected(), tail.actual(), recovery, "let it be");
+                "if no process is writing here, the next open truncates it: it was never acknowledged as durable";
+        return new Anomaly(
+                Severity.HARMLESS, file, tail.end(), tail.expected(), tail.actual(), recovery, "none needed");
     }
 
-    /** A blob that is damaged or missing, the value of a key. */
+    /** A damaged or missing blob for the given key. */
     static Anomaly blob(CorruptionException damage, String key) {
-        String recovery = "none: an open does not read it; a read of the key " + key + " throws";
+        String recovery = "none: opening the store does not read blobs; reading the key " + key + " fails";
         String advice =
-                "put the file back from a copy while the store is closed, or put the value again; and check the disk";
+                "restore the file from a backup while the store is closed, or put the value again; also check the disk";
         return lost(damage, recovery, advice);
     }
 
-    /** A keydir that is not what the records say. */
-    static Anomaly keydir(Verification.Keydir keydir) {
-        String file = "the hints together";
+    /** A keydir that disagrees with the records. */
+    static Anomaly keydir(VerifyResult.KeydirResult keydir) {
+        String file = "all hints";
         String expected = "the newest record of each of " + keydir.expected() + " keys";
-        String actual = keydir.keys() + " keys, and " + keydir.wrong() + " records placed wrongly";
-        String recovery = "none: each file verifies, so they are believed";
+        String actual = keydir.keys() + " keys, and " + keydir.wrong() + " records indexed incorrectly";
+        String recovery = "none: all checksums are valid, so the files are trusted";
         String advice = "delete all *.hint while the store is closed: the next open reads the segments."
                 + " Report this: it is a bug";
         return new Anomaly(Severity.DATA_LOST, file, 0, expected, actual, recovery, advice);
     }
 
-    /** Whether it makes a command exit as corruption does. */
+    /** Returns whether this anomaly results in the corruption exit code. */
     public boolean isCorruption() {
         return severity != Severity.HARMLESS;
     }

@@ -8,16 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store has of large values.
+ * Statistics on a store's blobs.
  *
- * @param files how many blobs lie in its directory; those of uploads are not among them
- * @param fileBytes how many bytes these files have
- * @param live how many live records refer to; null if no record was looked at
- * @param liveBytes the lengths of the values in them
- * @param orphans how many no record refers to: the next open for writing deletes them
- * @param orphanBytes how many bytes these files have
- * @param damaged how many live ones do not verify, or are missing; null if they were not read
- * @param uploads those that were begun and neither committed nor aborted
+ * @param files the number of blob files, excluding pending uploads
+ * @param fileBytes the total size of those files
+ * @param live the number of blobs referenced by live records; null if the records were not read
+ * @param liveBytes the total length of their values
+ * @param orphans the number of unreferenced blobs, which the next open for writing deletes
+ * @param orphanBytes the total size of the orphans
+ * @param damaged the number of live blobs that are corrupt or missing; null if the blobs were not read
+ * @param uploads uploads that have been neither committed nor aborted
  */
 public record BlobFindings(
         long files,
@@ -27,12 +27,12 @@ public record BlobFindings(
         @Nullable Long orphans,
         @Nullable Long orphanBytes,
         @Nullable Long damaged,
-        List<Upload> uploads) {
+        List<PendingUpload> uploads) {
 
-    /** An upload that can be resumed: how many chunks have arrived, and how many bytes. */
-    public record Upload(long id, Instant begun, int chunks, long bytes) {}
+    /** A resumable upload, with the chunks and bytes received so far. */
+    public record PendingUpload(long id, Instant begun, int chunks, long bytes) {}
 
-    /** What is said of large values: nothing where there are none. */
+    /** Formats the findings; empty if the store has no blobs. */
     static List<String> lines(@Nullable BlobFindings found, Style style) {
         List<String> lines = new ArrayList<>();
         if (found == null) {
@@ -49,13 +49,14 @@ public record BlobFindings(
         Long orphanBytes = found.orphanBytes();
         if (orphans != null && orphanBytes != null && orphans > 0) {
             lines.add(style.dim(Units.counted(orphans, "file") + " of " + Units.bytes(orphanBytes)
-                    + " that no record refers to: written just now, or left by a crash; then the next open for writing"
-                    + " deletes " + (orphans == 1 ? "it" : "them")));
+                    + " that no record refers to: either just written, or left by a crash, in which case the next open for writing deletes "
+                    + (orphans == 1 ? "it" : "them")));
         }
         if (!found.uploads().isEmpty()) {
-            long arrived = found.uploads().stream().mapToLong(Upload::bytes).sum();
-            lines.add(Units.counted(found.uploads().size(), "pending upload") + ", of which " + Units.bytes(arrived)
-                    + " have arrived");
+            long arrived =
+                    found.uploads().stream().mapToLong(PendingUpload::bytes).sum();
+            lines.add(Units.counted(found.uploads().size(), "pending upload") + ", " + Units.bytes(arrived)
+                    + " received");
         }
         return lines;
     }
@@ -66,7 +67,7 @@ public record BlobFindings(
             return what;
         }
         return damaged == 0
-                ? style.good(style.tick()) + " every chunk verifies: " + what
+                ? style.good(style.tick()) + " all chunks are valid: " + what
                 : style.bad(style.cross()) + " " + Units.count(damaged) + " damaged or missing: " + what;
     }
 }

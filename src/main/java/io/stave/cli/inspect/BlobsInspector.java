@@ -5,8 +5,8 @@ import io.stave.CorruptionException;
 import io.stave.ReadOnlyStave;
 import io.stave.StoreIOException;
 import io.stave.StoredRecord;
-import io.stave.cli.common.ByteForm;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.common.ByteEncoding;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.blob.UploadJournal;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -32,35 +32,35 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at the files of blobs and uploads, and hears of the records, to find out which of them are needed. Reads blobs
- * only to verify them.
+ * Matches blob and upload files against the records to find orphaned and missing blobs. Reads blob contents only to
+ * verify them.
  */
 final class BlobsInspector {
 
-    private static final int WINDOW = 1 << 16;
+    private static final int BUFFER_SIZE = 1 << 16;
 
     /**
-     * What was given up before the first is found in it, unless the log rolls just then; then the second one shows it.
+     * One pass detects blobs that a writer released, unless the log rolls over just then; the second covers that case.
      */
-    private static final int ROUNDS = 2;
+    private static final int RECHECK_PASSES = 2;
 
     /**
-     * Those that there were before records were looked at: a record that refers to a later one was not there either.
+     * Blob file sizes by name. Listed before the records are read, so that a newer blob is not mistaken for an orphan.
      */
     private final Map<String, Long> files = new TreeMap<>();
 
     private final StoreDirectory directory;
-    private final List<BlobFindings.Upload> uploads = new ArrayList<>();
-    private final Set<String> referred = new HashSet<>();
+    private final List<BlobFindings.PendingUpload> uploads = new ArrayList<>();
+    private final Set<String> referenced = new HashSet<>();
     private long live;
     private long liveBytes;
 
-    /** Live records whose blob is not there, by its name. */
+    /** Live records whose blob is missing, by blob file name. */
     private final Map<String, Missing> missing = new TreeMap<>();
 
     private record Missing(byte[] key, long version, long length) {}
 
-    /** Looks at the files. */
+    /** Lists the blob and upload files. */
     BlobsInspector(StoreDirectory directory) throws IOException {
         this.directory = directory;
         List<String> names = directory.list();
@@ -82,28 +82,28 @@ final class BlobsInspector {
         try (ReadableFile file = directory.open(name)) {
             files.put(name, file.length());
         } catch (NoSuchFileException e) {
-            return; // its value has been replaced since
+            return; // replaced in the meantime
         }
     }
 
     private void addUpload(long id) throws IOException {
         try {
             UploadJournal.State state = UploadJournal.read(directory, id);
-            uploads.add(new BlobFindings.Upload(
+            uploads.add(new BlobFindings.PendingUpload(
                     id, Instant.ofEpochMilli(state.begun()), state.chunks().size(), state.bytes()));
         } catch (NoSuchFileException | CorruptionException e) {
-            return; // it is being ended, or begun; or a crash has left it so, and nobody knows its id
+            return; // being created or finished, or left incomplete by a crash before its id was returned
         }
     }
 
-    /** Hears of a record; each one once. */
+    /** Accounts for a record. Must be called once per record. */
     void record(StoredRecord record, StoredRecord.Fate fate) {
         if (fate != StoredRecord.Fate.LIVE && fate != StoredRecord.Fate.EXPIRED) {
             return;
         }
         String file = record.blobFile();
         if (file != null) {
-            referred.add(file);
+            referenced.add(file);
             if (fate == StoredRecord.Fate.LIVE) {
                 live++;
                 liveBytes += record.valueLength();
@@ -111,12 +111,12 @@ final class BlobsInspector {
         }
     }
 
-    /** The bytes of the files of blobs. */
+    /** Returns the total size of the blob files. */
     long fileBytes() {
         return files.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** What was found, without a look at records; null if there is nothing. */
+    /** Returns the findings from the file listing alone, or null if there are no blobs or uploads. */
     @Nullable
     BlobFindings files() {
         return files.isEmpty() && uploads.isEmpty()
@@ -124,18 +124,21 @@ final class BlobsInspector {
                 : new BlobFindings(files.size(), fileBytes(), null, null, null, null, null, List.copyOf(uploads));
     }
 
-    /** What was found, with all records; null if there is nothing. {@code damaged} is null if no blob was read. */
+    /**
+     * Returns the findings once all records have been seen, or null if there are none. {@code damaged} is null if no
+     * blob was read.
+     */
     @Nullable
     BlobFindings all(@Nullable Long damaged) throws IOException {
         if (files.isEmpty() && uploads.isEmpty() && live == 0) {
             return null;
         }
-        // What has been replaced and deleted meanwhile is none.
+        // A blob that has been deleted in the meantime is not an orphan.
         Set<String> there = new HashSet<>(directory.list());
         long orphans = 0;
         long orphanBytes = 0;
         for (Map.Entry<String, Long> file : files.entrySet()) {
-            if (!referred.contains(file.getKey()) && there.contains(file.getKey())) {
+            if (!referenced.contains(file.getKey()) && there.contains(file.getKey())) {
                 orphans++;
                 orphanBytes += file.getValue();
             }
@@ -145,20 +148,20 @@ final class BlobsInspector {
     }
 
     /**
-     * Reads every blob that a live record refers to, chunk by chunk. One that is missing may have been given up by a
-     * writer meanwhile: then there is a newer record of its key, which is looked for before anything is said.
+     * Verifies every chunk of every live blob. A concurrent writer may have released a missing blob, so this looks for
+     * a newer record of its key before reporting it.
      *
-     * @param store opened after the files were looked at
-     * @param anomalies is told what is wrong
-     * @return what was found; null if there is nothing
+     * @param store must have been opened after the files were listed
+     * @param anomalies receives the problems found
+     * @return the findings, or null if there are no blobs or uploads
      */
     @Nullable
-    BlobFindings verify(ReadOnlyStave store, List<Anomaly> anomalies, Progress progress) throws IOException {
+    BlobFindings verify(ReadOnlyStave store, List<Anomaly> anomalies, ProgressReporter progress) throws IOException {
         progress.begin("verifying blobs");
         int before = anomalies.size();
         AtomicLong done = new AtomicLong();
-        ByteBuffer window = ByteBuffer.allocate(WINDOW);
-        store.walk(KeydirCheck.sound(record -> {
+        ByteBuffer window = ByteBuffer.allocate(BUFFER_SIZE);
+        store.walk(KeydirCheck.ignoringDamage(record -> {
             if (!record.inBlob()) {
                 return;
             }
@@ -169,7 +172,7 @@ final class BlobsInspector {
                     progress.at(done.addAndGet(window.position()), fileBytes());
                 }
             } catch (CorruptionException e) {
-                anomalies.add(Anomaly.blob(e, ByteForm.AUTO.show(key)));
+                anomalies.add(Anomaly.blob(e, ByteEncoding.AUTO.show(key)));
             } catch (StoreIOException e) {
                 String file = String.valueOf(record.blobFile());
                 if (exists(file)) {
@@ -178,12 +181,12 @@ final class BlobsInspector {
                 missing.put(file, new Missing(key, record.version(), record.valueLength()));
             }
         }));
-        for (int i = 0; i < ROUNDS && !missing.isEmpty(); i++) {
-            forgetGivenUp(store);
+        for (int i = 0; i < RECHECK_PASSES && !missing.isEmpty(); i++) {
+            dropUnreferenced(store);
         }
         missing.forEach((file, record) -> anomalies.add(Anomaly.blob(
                 new CorruptionException(file, 0, "a blob of " + record.length + " bytes", "no file"),
-                ByteForm.AUTO.show(record.key))));
+                ByteEncoding.AUTO.show(record.key))));
         return all((long) anomalies.size() - before);
     }
 
@@ -191,15 +194,15 @@ final class BlobsInspector {
         try {
             return directory.exists(file);
         } catch (IOException e) {
-            return true; // then the directory cannot be read, and that is what is wrong
+            return true; // the real problem is the unreadable directory
         }
     }
 
-    /** Those that nothing refers to any more are not missing. */
-    private void forgetGivenUp(ReadOnlyStave store) throws IOException {
+    /** Drops missing blobs that are no longer referenced. */
+    private void dropUnreferenced(ReadOnlyStave store) throws IOException {
         boolean unused = store.refresh();
         Set<String> needed = new HashSet<>();
-        store.walk(KeydirCheck.sound(record -> {
+        store.walk(KeydirCheck.ignoringDamage(record -> {
             if (record.inBlob() && record.fate() == StoredRecord.Fate.LIVE) {
                 needed.add(String.valueOf(record.blobFile()));
             }
@@ -207,22 +210,22 @@ final class BlobsInspector {
         missing.keySet().retainAll(needed);
         for (ListedSegment segment : ManifestFile.read(directory).segments()) {
             if (!segment.isSealed() && !missing.isEmpty()) {
-                forgetReplaced(segment);
+                dropOverwritten(segment);
             }
         }
     }
 
     /**
-     * Those whose key has a newer record are not missing either: a writer deletes a blob when that is forced, which a
-     * reader hears of by a sync marker, and that comes with a later write.
+     * Drops missing blobs whose key has a newer record in this unsealed segment. The writer deletes the old blob once
+     * that record is synced, but readers see the record only after a later write adds a sync marker.
      */
-    private void forgetReplaced(ListedSegment segment) throws IOException {
+    private void dropOverwritten(ListedSegment segment) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
             SegmentHeader header = SegmentHeader.read(file, segment.storeId(), segment.id());
             var unused = new SegmentScanner().scan(file, header, file.length(), true, record -> missing.values()
                     .removeIf(old -> record.sequence() > old.version && Arrays.equals(old.key, record.key())));
         } catch (NoSuchFileException | CorruptionException e) {
-            return; // it was sealed and merged meanwhile; or is damaged, which is said elsewhere
+            return; // sealed and merged in the meantime, or damaged, which is reported elsewhere
         }
     }
 }

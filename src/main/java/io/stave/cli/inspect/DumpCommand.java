@@ -5,8 +5,8 @@ import io.stave.cli.common.Json;
 import io.stave.cli.common.ScanStopped;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Lines;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.LineBuffer;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
@@ -21,13 +21,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** A command that lists the records of one segment, or what its hint says of them. */
+/** Base class for commands that list the records of a segment or the entries of its hint. */
 abstract class DumpCommand extends StoreCommand {
 
     @Parameters(index = "1", arity = "0..1", paramLabel = "SEGMENT", description = SEGMENT)
     private @Nullable String segment;
 
-    /** How keys and values are shown. */
     @Mixin
     protected final BytesOptions bytes = new BytesOptions();
 
@@ -39,15 +38,15 @@ abstract class DumpCommand extends StoreCommand {
     }
 
     @Override
-    protected final int run(Progress progress) throws IOException {
-        Path file = fileAlone(segment);
+    protected final int run(ProgressReporter progress) throws IOException {
+        Path file = standaloneFile(segment);
         if (file != null) {
-            return SegmentFiles.alone(file, alone -> print(progress, out -> dump(alone, out)));
+            return SegmentFiles.inspectStandalone(file, alone -> print(progress, out -> dump(alone, out)));
         }
         String name = segmentName(segment);
-        Path store = store(); // complains if there is none
+        Path store = store(); // fails if there is no store
         if (name == null) {
-            throw usage("which segment? 'stave info' shows them");
+            throw usage("no segment given; 'stave info' lists them");
         }
         try (StoreView view = StoreView.open(store)) {
             ListedSegment listed = view.segment(name);
@@ -59,12 +58,12 @@ abstract class DumpCommand extends StoreCommand {
         HasAnomalies to(Consumer<Line> out) throws IOException;
     }
 
-    private int print(Progress progress, Dump dump) throws IOException {
+    private int print(ProgressReporter progress, Dump dump) throws IOException {
         Style style = terminal.outStyle();
-        try (Lines lines = new Lines(terminal.out())) {
+        try (LineBuffer lines = new LineBuffer(terminal.out())) {
             progress.close();
             if (!json) {
-                lines.line(Line.head(style));
+                lines.line(Line.header(style));
             }
             HasAnomalies found = dump.to(line -> {
                 if (!lines.line(json ? Json.line(line) : line.text(style))) {
@@ -79,21 +78,21 @@ abstract class DumpCommand extends StoreCommand {
         }
     }
 
-    /** Prints the records, and returns what ends them before their time. */
+    /** Prints the records, and returns any damage that cut the listing short. */
     abstract HasAnomalies dump(SegmentFiles files, Consumer<Line> out) throws IOException;
 
     /**
-     * A record in a dump.
+     * One record in a dump.
      *
-     * @param offset where in the segment it lies
-     * @param length its bytes
+     * @param offset its offset in the segment
+     * @param length its length in bytes
      * @param version its version
      * @param kind put, tombstone or blob
-     * @param batch whether more of its batch follows
-     * @param expires when it does, or null
-     * @param key the key, as it is shown
-     * @param valueLength the length of the value; -1 where it is not known
-     * @param value the value, as it is shown, if it was asked for
+     * @param batch whether more records of the same batch follow
+     * @param expires the expiry time, or null
+     * @param key the key, formatted for display
+     * @param valueLength the value's length, or -1 if unknown
+     * @param value the value, formatted for display, if requested
      */
     public record Line(
             long offset,
@@ -106,25 +105,24 @@ abstract class DumpCommand extends StoreCommand {
             int valueLength,
             @Nullable String value) {
 
-        private static final int LONGEST_VALUE = 60;
+        private static final int MAX_VALUE_WIDTH = 60;
 
-        /** What stands above the columns. */
-        static String head(Style style) {
+        static String header(Style style) {
             return style.dim(Text.right("offset", 12) + Text.right("length", 10) + Text.right("version", 12)
                     + "  kind       key");
         }
 
-        /** As a line of a table. */
+        /** Formats the record as a table row. */
         String text(Style style) {
             return Text.right(Long.toString(offset), 12)
                     + Text.right(Integer.toString(length), 10)
                     + Text.right(Long.toString(version), 12)
                     + "  " + Text.left(kind, 9) + (batch ? "+" : " ") + " " + key
-                    + (value == null ? "" : style.dim("  = ") + Text.shorten(value, LONGEST_VALUE, style))
+                    + (value == null ? "" : style.dim("  = ") + Text.shorten(value, MAX_VALUE_WIDTH, style))
                     + (expires == null ? "" : style.dim("  expires " + expires));
         }
 
-        /** When a record expires, from its milliseconds. */
+        /** Converts an expiry in epoch milliseconds; null if the record does not expire. */
         static @Nullable Instant instant(boolean expires, long millis) {
             return expires ? Instant.ofEpochMilli(millis) : null;
         }

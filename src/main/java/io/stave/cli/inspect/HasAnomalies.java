@@ -1,13 +1,13 @@
 package io.stave.cli.inspect;
 
-import io.stave.cli.common.Inspection;
+import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.ReportPrinter;
 import java.util.List;
 
-/** What a look at a store, or at a part of one, has found. */
+/** An inspection result that may include anomalies. */
 @FunctionalInterface
-public interface HasAnomalies extends Inspection.Verdict {
-    /** What is wrong; none if all is well. */
+public interface HasAnomalies extends ReportingCommand.HasExitCode {
+    /** Returns the problems found, if any. */
     List<Anomaly> anomalies();
 
     @Override
@@ -15,10 +15,10 @@ public interface HasAnomalies extends Inspection.Verdict {
         return Anomaly.exitCode(anomalies());
     }
 
-    /** Tells what is wrong, if anything is. */
+    /** Prints the anomalies, if any. */
     default void showAnomalies(ReportPrinter printer) {
         if (!anomalies().isEmpty()) {
-            printer.heading("what is wrong");
+            printer.heading("problems");
             Anomaly.show(anomalies(), printer);
         }
     }

@@ -1,7 +1,7 @@
 package io.stave.cli.inspect;
 
 import io.stave.CorruptionException;
-import io.stave.cli.common.ByteForm;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintCursor;
@@ -23,36 +23,36 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Compares a hint with its segment, entry by entry: both lie in the order of the file. */
+/** Compares a hint with its segment entry by entry, walking both in offset order. */
 public final class HintDiff {
 
     private final SegmentFiles files;
     private final ListedSegment segment;
     private final Manifest manifest;
-    private final ByteForm form;
-    private final int most;
+    private final ByteEncoding form;
+    private final int maxDifferences;
 
     private final List<Difference> differences = new ArrayList<>();
     private final List<Anomaly> anomalies = new ArrayList<>();
     private long count;
     private long compared;
 
-    /** Tells of {@code most} differences at the most, keys in this form. */
-    HintDiff(SegmentFiles files, Manifest manifest, ByteForm form, int most) {
+    /** Keeps a limited number of differences, with keys in the given encoding. */
+    HintDiff(SegmentFiles files, Manifest manifest, ByteEncoding form, int most) {
         this.files = files;
-        this.segment = Objects.requireNonNull(files.listed(), "a hint has a segment only in a store");
+        this.segment = Objects.requireNonNull(files.listed(), "a standalone hint has no segment");
         this.manifest = manifest;
         this.form = form;
-        this.most = most;
+        this.maxDifferences = most;
     }
 
     /**
-     * What came out.
+     * The result of a comparison.
      *
-     * @param compared how many records of the segment were looked at
-     * @param differing how many differences there are
-     * @param differences the first of them
-     * @param anomalies what could not be read
+     * @param compared the number of segment records compared
+     * @param differing the total number of differences
+     * @param differences the first differences, up to the limit
+     * @param anomalies damage that prevented reading
      */
     public record Result(
             HintFindings.SegmentRef segment,
@@ -69,27 +69,27 @@ public final class HintDiff {
     }
 
     /**
-     * A place where a hint does not say what its segment holds.
+     * A mismatch between a hint and its segment.
      *
-     * @param kind how they differ
-     * @param offset where in the segment the record lies, or would
-     * @param key the key, as it is shown
-     * @param hint what the hint says, in words
-     * @param segment what the segment holds, in words
+     * @param kind the type of mismatch
+     * @param offset the record's actual or claimed offset in the segment
+     * @param key the key, formatted for display
+     * @param hint a description of the hint's entry
+     * @param segment a description of the segment's record
      */
     public record Difference(Kind kind, long offset, String key, String hint, String segment) {
 
-        /** How a hint and its segment differ. */
+        /** The types of mismatch. */
         public enum Kind {
-            /** The newest record of a key is not in the hint: an open would miss it. */
+            /** The hint lacks a key's newest record, so recovery would miss it. */
             MISSING,
-            /** The hint lists what is no record of the segment. */
+            /** The hint lists a record that the segment does not contain. */
             EXTRA,
-            /** The hint lists a record that a newer one in the same segment has replaced. */
+            /** The hint lists a record that is superseded within the same segment. */
             SUPERSEDED,
-            /** The hint says something else of a record than it says itself. */
+            /** The hint's entry and the record disagree. */
             DIFFERENT,
-            /** The filter denies a key that is there: a merge could bring a deleted one back. */
+            /** The Bloom filter gives a false negative, so a merge could resurrect a deleted key. */
             DENIED
         }
     }
@@ -99,7 +99,7 @@ public final class HintDiff {
                 NewestRecords newest = new NewestRecords(files.directory(), manifest)) {
             SegmentWalk records = records(file);
             for (RecordCursor record = records.next(); record != null; record = records.next()) {
-                // A tombstone counts like any other record here.
+                // Hints list tombstones too, so treat them like any other record.
                 newest.offer(record.key(), record.sequence(), false, 0, record.offset(), record.length());
             }
             KeyFilter filter = filter(hint);
@@ -118,7 +118,7 @@ public final class HintDiff {
                 addExtra(entry);
             }
         } catch (BadHintException e) {
-            anomalies.add(Anomaly.hint(files, e, Anomaly.SCANS));
+            anomalies.add(Anomaly.hint(files, e, Anomaly.RECOVERY_SCANS_SEGMENT));
         } catch (CorruptionException e) {
             anomalies.add(Anomaly.of(e, anomalies.isEmpty()));
         }
@@ -136,12 +136,12 @@ public final class HintDiff {
         try {
             return hint.filter();
         } catch (BadHintException e) {
-            anomalies.add(Anomaly.hint(files, e, Anomaly.NEEDS_NO_FILTER));
+            anomalies.add(Anomaly.hint(files, e, Anomaly.RECOVERY_WITHOUT_FILTER));
             return null;
         }
     }
 
-    /** Compares a record with the entry that the hint has of it, if any. */
+    /** Compares a record with its hint entry, if it has one. */
     private void compare(
             RecordCursor record, NewestRecords newest, @Nullable HintCursor entry, @Nullable KeyFilter filter) {
         compared++;
@@ -173,7 +173,7 @@ public final class HintDiff {
 
     private void add(Difference.Kind kind, long offset, byte[] key, String hint, String inSegment) {
         count++;
-        if (differences.size() < most) {
+        if (differences.size() < maxDifferences) {
             differences.add(new Difference(kind, offset, form.show(key), hint, inSegment));
         }
     }
@@ -191,7 +191,7 @@ public final class HintDiff {
                 + (expiry == RecordFormat.NO_EXPIRY ? "" : ", expires " + Instant.ofEpochMilli(expiry));
     }
 
-    /** The name of a kind of record. */
+    /** Returns the display name of a record kind. */
     static String kind(int kind) {
         return switch (kind) {
             case RecordFormat.PUT -> "put";

@@ -1,12 +1,12 @@
 package io.stave.cli.inspect;
 
 import io.stave.cli.common.BytesOptions;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
-import io.stave.cli.terminal.Table;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
+import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.ReadableFile;
@@ -16,21 +16,21 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code stave hint diff}: a hint against its segment. */
+/** {@code stave hint diff}: compares a hint with its segment. */
 @Command(
         name = "diff",
         header = "Compare a hint with its segment, entry by entry.",
         description = {
             "",
-            "Lists the keys whose newest record in the segment is not what the hint says. A valid hint"
+            "Lists the keys whose newest record in the segment does not match the hint. A valid hint"
                     + " that differs from its segment is a bug in Stave: please report it. Exits with 3 if anything"
                     + " differs.",
             ""
         },
         footer = {"", "Examples:", "  stave hint diff my-store 7", "  stave hint diff --limit=10 --json my-store 7"})
-public final class HintDiffCommand extends OneSegment<HintDiff.Result> {
+public final class HintDiffCommand extends SingleSegmentCommand<HintDiff.Result> {
 
-    private static final int MOST_KEY = 40;
+    private static final int MAX_KEY_WIDTH = 40;
 
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
@@ -38,14 +38,13 @@ public final class HintDiffCommand extends OneSegment<HintDiff.Result> {
     @Option(names = "--limit", paramLabel = "COUNT", description = "Number of differences to show. Default: 100.")
     private int limit = 100;
 
-    /** Writes to a terminal. */
     public HintDiffCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    HintDiff.Result find(SegmentFiles files, Progress progress) throws IOException {
-        refuseFileAlone(null);
+    HintDiff.Result find(SegmentFiles files, ProgressReporter progress) throws IOException {
+        rejectStandaloneFile(null);
         try (ReadableFile file = files.directory().open(files.segment())) {
             return new HintDiff(files, ManifestFile.read(files.directory()), bytes.form(), limit).compare(file);
         }
@@ -60,12 +59,12 @@ public final class HintDiffCommand extends OneSegment<HintDiff.Result> {
                             : style.bad(style.cross()) + " " + Units.counted(found.differing(), "difference") + " in ")
                     + Units.counted(found.compared(), "record"));
         }
-        Table table = new Table(">offset", "what", "key", "hint", "segment");
+        TextTable table = new TextTable(">offset", "what", "key", "hint", "segment");
         for (HintDiff.Difference difference : found.differences()) {
             table.row(
                     Units.count(difference.offset()),
                     difference.kind().name().toLowerCase(Locale.ROOT),
-                    Text.shorten(difference.key(), MOST_KEY, style),
+                    Text.shorten(difference.key(), MAX_KEY_WIDTH, style),
                     difference.hint(),
                     difference.segment());
         }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 
-/** {@code stave hint dump}: the entries of a hint. */
+/** {@code stave hint dump}: lists the entries of a hint. */
 @Command(
         name = "dump",
         header = "List the entries of a hint.",
@@ -27,7 +27,6 @@ import picocli.CommandLine.Command;
         })
 public final class HintDumpCommand extends DumpCommand {
 
-    /** Writes to a terminal. */
     public HintDumpCommand(Terminal terminal) {
         super(terminal);
     }
@@ -50,7 +49,7 @@ public final class HintDumpCommand extends DumpCommand {
             }
             return List::of;
         } catch (BadHintException e) {
-            return () -> List.of(Anomaly.hint(files, e, Anomaly.SCANS));
+            return () -> List.of(Anomaly.hint(files, e, Anomaly.RECOVERY_SCANS_SEGMENT));
         }
     }
 }

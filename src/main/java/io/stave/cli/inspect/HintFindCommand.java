@@ -2,17 +2,17 @@ package io.stave.cli.inspect;
 
 import io.stave.Stave;
 import io.stave.cli.common.BytesOptions;
-import io.stave.cli.common.Inspection;
+import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.inspect.KeyFindings.Lookup;
 import io.stave.cli.inspect.KeyFindings.Match;
 import io.stave.cli.inspect.KeyFindings.Source;
 import io.stave.cli.inspect.KeyFindings.Status;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
-import io.stave.cli.terminal.Table;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
+import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
 import java.time.Instant;
@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
         header = "Show which hints hold a key, and which record wins.",
         description = {
             "",
-            "Asks the Bloom filter of every hint, and looks the key up in the index of those that may contain"
+            "Checks the Bloom filter of every hint, and looks the key up in the index of those that may contain"
                     + " it. Segments without a usable hint, such as the active one, are scanned. The record with the"
                     + " highest version wins. Does not load the keydir and takes no lock. Exits with 1 if the key is"
                     + " absent, deleted or expired, and with 3 if the lookup comes across damage.",
@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
             "  stave hint find my-store user/42",
             "  stave hint find --json my-store user/42 | jq .winner.segment"
         })
-public final class HintFindCommand extends Inspection<KeyFindings> {
+public final class HintFindCommand extends ReportingCommand<KeyFindings> {
 
     private static final int MAX_ROWS = 24;
     private static final int MAX_KEY_WIDTH = 72;
@@ -60,14 +60,13 @@ public final class HintFindCommand extends Inspection<KeyFindings> {
                     + " excludes the key.")
     private boolean all;
 
-    /** Creates the command, which writes to the given terminal. */
     public HintFindCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected KeyFindings find(Progress progress) throws IOException {
-        refuseFileAlone(null);
+    protected KeyFindings find(ProgressReporter progress) throws IOException {
+        rejectStandaloneFile(null);
         byte[] parsed = Objects.requireNonNull(key(key, bytes.form()));
         if (parsed.length == 0 || parsed.length > Stave.MAX_KEY_LENGTH) {
             throw usage("a key must have 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + parsed.length);
@@ -88,7 +87,7 @@ public final class HintFindCommand extends Inspection<KeyFindings> {
                 .filter(lookup -> all || found.segments().size() <= MAX_ROWS || lookup.source() != Source.FILTER)
                 .toList();
         printer.heading(Units.counted(found.segments().size(), "segment"));
-        Table table = new Table(">segment", "state", "filter", "read", ">offset", ">version", "record");
+        TextTable table = new TextTable(">segment", "state", "filter", "read", ">offset", ">version", "record");
         for (Lookup lookup : rows) {
             Match match = lookup.match();
             table.row(

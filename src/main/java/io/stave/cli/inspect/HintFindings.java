@@ -7,20 +7,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a hint says, and whether it would be believed.
+ * The contents of a hint, and whether the store would trust it.
  *
- * @param file the name of the hint
+ * @param file the hint's file name
  * @param path its path
- * @param length the bytes of the file; 0 if there is none
- * @param segment the segment it stands beside, as the MANIFEST lists it
- * @param trusted whether an open believes it
- * @param filterTrusted whether a merge believes its filter
- * @param indexTrusted whether a walk over keys in order believes its index; true if it has none
- * @param header what its header says; null if that does not verify
+ * @param length its size in bytes; 0 if it is missing
+ * @param segment its segment, as listed in the MANIFEST
+ * @param trusted whether recovery would use it
+ * @param filterTrusted whether merges would use its Bloom filter
+ * @param indexTrusted whether ordered scans would use its index; true if it has none
+ * @param header its header; null if that fails verification
  * @param entries statistics of the readable entries; null if damage prevents reading any
  * @param entriesComplete whether every entry was readable
- * @param share what of the segment is live; null if the store could not be opened to find out
- * @param anomalies why it is not trusted
+ * @param share the segment's live and dead bytes; null if the store could not be opened
+ * @param anomalies the reasons it is not trusted
  */
 public record HintFindings(
         String file,
@@ -31,9 +31,9 @@ public record HintFindings(
         boolean filterTrusted,
         boolean indexTrusted,
         @Nullable HintHeader header,
-        @Nullable Records entries,
+        @Nullable RecordStats entries,
         boolean entriesComplete,
-        @Nullable Share share,
+        @Nullable SegmentUsage share,
         List<Anomaly> anomalies)
         implements HasAnomalies {
 
@@ -48,8 +48,8 @@ public record HintFindings(
         return entries != null && entriesComplete ? entries.count() : null;
     }
 
-    /** Whether nothing is wrong with it. */
-    boolean isSound() {
+    /** Whether the entries, the filter and the index are all intact. */
+    boolean isValid() {
         return trusted && filterTrusted && indexTrusted;
     }
 
@@ -70,17 +70,17 @@ public record HintFindings(
                     segment.maxSequence());
         }
 
-        /** That of a file that lies in no store; its header may name the segment. */
+        /** Returns a placeholder for a standalone file, whose header may still identify the segment. */
         static SegmentRef unknown(long id, @Nullable String file) {
             return new SegmentRef(id, file == null ? UNKNOWN : file, UNKNOWN, 0, UNKNOWN, 0, 0);
         }
 
-        /** Whether the file lies in no store, so that no MANIFEST says anything. */
+        /** Whether the file is standalone, so that there is no MANIFEST entry. */
         boolean isUnknown() {
             return state.equals(UNKNOWN);
         }
     }
 
-    /** What the bytes of the segment are, against the whole store. */
-    public record Share(long liveBytes, long deadBytes, long tombstoneBytes) {}
+    /** A segment's live, dead and tombstone bytes, taking the whole store into account. */
+    public record SegmentUsage(long liveBytes, long deadBytes, long tombstoneBytes) {}
 }

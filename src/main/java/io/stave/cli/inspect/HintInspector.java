@@ -16,37 +16,37 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Looks into one hint, and judges it as an open does, and as a merge does. */
+/** Inspects one hint, applying the same checks as recovery and merges. */
 final class HintInspector {
 
     private final SegmentFiles files;
     private final List<Anomaly> anomalies = new ArrayList<>();
-    private final Records.Counter entries = new Records.Counter();
+    private final RecordStats.Counter entries = new RecordStats.Counter();
     private boolean entriesComplete;
 
     HintInspector(SegmentFiles files) {
         this.files = files;
     }
 
-    /** Reads it; the share is for others to find out. */
-    HintFindings find(HintFindings.@Nullable Share share) throws IOException {
+    /** Reads the hint. {@code share} is passed through to the result. */
+    HintFindings find(HintFindings.@Nullable SegmentUsage share) throws IOException {
         ListedSegment listed = files.listed();
         if (listed != null && (!listed.isSealed() || !files.directory().exists(files.hint()))) {
             anomalies.add(Anomaly.noHint(files, listed));
             return findings(false, false, false, share);
         }
-        boolean trusted = verifies(true, Anomaly.SCANS, () -> {
+        boolean trusted = verifies(true, Anomaly.RECOVERY_SCANS_SEGMENT, () -> {
             try (HintReader hint = files.openHint()) {
                 hint.read(entries::add);
             }
         });
-        entriesComplete = trusted || readWhatCanBe();
-        boolean filterTrusted = verifies(trusted, Anomaly.NEEDS_NO_FILTER, () -> {
+        entriesComplete = trusted || readUntilDamage();
+        boolean filterTrusted = verifies(trusted, Anomaly.RECOVERY_WITHOUT_FILTER, () -> {
             try (HintReader hint = files.openHint()) {
                 KeyFilter unused = hint.filter();
             }
         });
-        boolean indexTrusted = verifies(trusted, Anomaly.NEEDS_NO_INDEX, () -> {
+        boolean indexTrusted = verifies(trusted, Anomaly.RECOVERY_WITHOUT_INDEX, () -> {
             try (SortedHint hint = SortedHint.open(files::openHint, true)) {
                 if (hint != null) {
                     hint.verify();
@@ -60,7 +60,7 @@ final class HintInspector {
         void read() throws BadHintException;
     }
 
-    /** Whether a part of the hint can be read; if not, it is told what that means for an open, if it is to be told. */
+    /** Returns whether a part of the hint is readable. If it is not and {@code tell} is set, records an anomaly. */
     private boolean verifies(boolean tell, String recovery, Part part) {
         try {
             part.read();
@@ -74,13 +74,13 @@ final class HintInspector {
     }
 
     /** Reads the entries up to the damage, going by the hint's own header. Returns whether it reached the end. */
-    private boolean readWhatCanBe() {
+    private boolean readUntilDamage() {
         HintHeader header = header();
         ListedSegment listed = files.listed();
         if (header == null || (listed != null && header.segmentId() != listed.id())) {
             return false;
         }
-        try (HintReader hint = HintReader.openAlone(files.directory(), files.hint())) {
+        try (HintReader hint = HintReader.openStandalone(files.directory(), files.hint())) {
             HintWalk walk = hint.walk(0);
             for (HintCursor entry = walk.next(); entry != null; entry = walk.next()) {
                 entries.add(entry);
@@ -100,10 +100,10 @@ final class HintInspector {
     }
 
     private HintFindings findings(
-            boolean trusted, boolean filterTrusted, boolean indexTrusted, HintFindings.@Nullable Share share)
+            boolean trusted, boolean filterTrusted, boolean indexTrusted, HintFindings.@Nullable SegmentUsage share)
             throws IOException {
         HintHeader header = header();
-        Records read = entries.ofHint();
+        RecordStats read = entries.ofHint();
         return new HintFindings(
                 files.hint(),
                 files.directory().path().resolve(files.hint()).toString(),

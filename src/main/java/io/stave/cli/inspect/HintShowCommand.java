@@ -1,8 +1,8 @@
 package io.stave.cli.inspect;
 
-import io.stave.cli.common.Inspection;
+import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
@@ -38,9 +38,9 @@ import picocli.CommandLine.Parameters;
             "  stave hint show hints/damaged",
             "  stave hint show --json my-store 7 | jq .trusted"
         })
-public final class HintShowCommand extends Inspection<HintShowCommand.Hints> {
+public final class HintShowCommand extends ReportingCommand<HintShowCommand.Hints> {
 
-    @Parameters(index = "1..*", paramLabel = "SEGMENT", description = Target.MORE)
+    @Parameters(index = "1..*", paramLabel = "SEGMENT", description = InspectionTarget.SEGMENTS_DESCRIPTION)
     private List<String> more = new ArrayList<>();
 
     /** The findings for each hint, in the order of the arguments. */
@@ -54,25 +54,24 @@ public final class HintShowCommand extends Inspection<HintShowCommand.Hints> {
     /** Whether the arguments name exactly one hint. The shape of the JSON must not depend on a directory's content. */
     private boolean single;
 
-    /** Creates the command, which writes to the given terminal. */
     public HintShowCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected Hints find(Progress progress) throws IOException {
-        List<Target> targets = Target.resolve(path(), more, HintFile.SUFFIX);
+    protected Hints find(ProgressReporter progress) throws IOException {
+        List<InspectionTarget> targets = InspectionTarget.resolve(path(), more, HintFile.SUFFIX);
         single = targets.size() == 1 && (targets.get(0).segment() != null || Files.isRegularFile(path()));
-        LiveShares shares = new LiveShares(progress);
-        SegmentFiles.Look<HintFindings> inspect = files -> {
-            HintFindings.Share share = shares.of(files);
+        SegmentUsageCache shares = new SegmentUsageCache(progress);
+        SegmentFiles.Inspector<HintFindings> inspect = files -> {
+            HintFindings.SegmentUsage share = shares.of(files);
             progress.begin("reading " + files.hint());
             return new HintInspector(files).find(share);
         };
         List<HintFindings> found = new ArrayList<>();
-        for (Target target : targets) {
+        for (InspectionTarget target : targets) {
             if (target.standalone()) {
-                found.add(SegmentFiles.alone(target.path(), inspect));
+                found.add(SegmentFiles.inspectStandalone(target.path(), inspect));
                 continue;
             }
             try (StoreView view = StoreView.open(target.path())) {
@@ -82,8 +81,8 @@ public final class HintShowCommand extends Inspection<HintShowCommand.Hints> {
                     continue;
                 }
                 view.forEach((segment, file) -> {
-                    HintFindings hint = inspect.at(new SegmentFiles(view.directory(), segment));
-                    if (segment.isSealed() && (hint.anomalies().isEmpty() || view.listedStill(segment.id()))) {
+                    HintFindings hint = inspect.inspect(new SegmentFiles(view.directory(), segment));
+                    if (segment.isSealed() && (hint.anomalies().isEmpty() || view.isStillListed(segment.id()))) {
                         found.add(hint);
                     }
                 });
@@ -104,7 +103,7 @@ public final class HintShowCommand extends Inspection<HintShowCommand.Hints> {
             printer.line("verdict", verdict(hint, printer.style()));
             printer.line("segment", segment(hint.segment()));
             header(hint, printer);
-            Records entries = hint.entries();
+            RecordStats entries = hint.entries();
             if (entries == null) {
                 printer.line("entries", "unknown");
             } else {
@@ -123,7 +122,7 @@ public final class HintShowCommand extends Inspection<HintShowCommand.Hints> {
 
     private static String verdict(HintFindings found, Style style) {
         if (found.segment().isUnknown()) {
-            return found.isSound()
+            return found.isValid()
                     ? style.good(style.tick() + " checksums are valid") + ", but it was not compared with its segment"
                     : style.bad(style.cross() + " damaged");
         }
@@ -133,7 +132,7 @@ public final class HintShowCommand extends Inspection<HintShowCommand.Hints> {
         if (!found.trusted()) {
             return style.bad(style.cross() + " damaged") + ": recovery would scan the segment instead";
         }
-        return found.isSound()
+        return found.isValid()
                 ? style.good(style.tick() + " valid") + ": recovery can read it instead of the segment"
                 : style.bad(style.cross() + " partly damaged") + ": the entries are valid, the "
                         + (found.filterTrusted() ? "index" : "Bloom filter") + " is not";

@@ -3,7 +3,7 @@ package io.stave.cli.inspect;
 import io.stave.cli.terminal.Terminal;
 import picocli.CommandLine.Command;
 
-/** {@code stave hint verify}: whether hints can be trusted. */
+/** {@code stave hint verify}: checks hints against their segments. */
 @Command(
         name = "verify",
         header = "Verify hints against their segments.",
@@ -23,7 +23,6 @@ import picocli.CommandLine.Command;
         })
 public final class HintVerifyCommand extends PartVerifyCommand {
 
-    /** Writes to a terminal. */
     public HintVerifyCommand(Terminal terminal) {
         super(terminal, false);
     }

@@ -3,14 +3,14 @@ package io.stave.cli.inspect;
 import io.stave.MergePlan;
 import io.stave.RecoveryReport;
 import io.stave.cli.common.BytesOptions;
-import io.stave.cli.common.Inspection;
+import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.Bars;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
-import io.stave.cli.terminal.Table;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
+import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
 import java.time.Duration;
@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code stave info}: what a store holds, and where its bytes are. */
+/** {@code stave info}: summarizes a store's contents and disk usage. */
 @Command(
         name = "info",
         header = "Show what a store contains and what uses its disk space.",
@@ -41,30 +41,29 @@ import picocli.CommandLine.Option;
             "  stave info --biggest=100 my-store   the 100 largest entries",
             "  stave info --json my-store | jq .merge.reclaimableBytes"
         })
-public final class InfoCommand extends Inspection<StoreFindings> {
+public final class InfoCommand extends ReportingCommand<StoreFindings> {
 
-    private static final int TOTAL_BAR = 50;
-    private static final int BAR = 24;
-    private static final int SPAN_BAR = 30;
-    private static final int MOST_ROWS = 24;
-    private static final int MOST_KEY = 48;
+    private static final int TOTAL_BAR_WIDTH = 50;
+    private static final int BAR_WIDTH = 24;
+    private static final int SPAN_BAR_WIDTH = 30;
+    private static final int MAX_ROWS = 24;
+    private static final int MAX_KEY_WIDTH = 48;
 
     @Mixin
     private final BytesOptions bytes = new BytesOptions();
 
-    @Option(names = "--quick", description = "Do not read every record. Leaves out lengths, ages and largest entries.")
+    @Option(names = "--quick", description = "Do not read every record. Omits lengths, ages and largest entries.")
     private boolean quick;
 
     @Option(names = "--biggest", paramLabel = "COUNT", description = "Number of largest entries to show. Default: 5.")
     private int biggest = 5;
 
-    /** Writes to a terminal. */
     public InfoCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected StoreFindings find(Progress progress) throws IOException {
+    protected StoreFindings find(ProgressReporter progress) throws IOException {
         progress.begin("opening " + store());
         return new StoreInspector(store(), bytes.form(), biggest, quick, progress).find();
     }
@@ -75,10 +74,10 @@ public final class InfoCommand extends Inspection<StoreFindings> {
         segments(found.segments(), printer);
         StoreFindings.Entries entries = found.entries();
         if (entries != null) {
-            Histogram.show("key lengths", entries.keyLengths(), printer);
-            Histogram.show("value lengths", entries.valueLengths(), printer);
-            spans("written, by the age of the file", entries.ages(), printer);
-            spans("time left to live", entries.timesToLive(), printer);
+            RecordHistogram.show("key lengths", entries.keyLengths(), printer);
+            RecordHistogram.show("value lengths", entries.valueLengths(), printer);
+            spans("entries by segment age", entries.ages(), printer);
+            spans("remaining time to live", entries.timesToLive(), printer);
             biggest(entries.biggest(), printer);
         }
         merge(found.merge(), printer);
@@ -105,7 +104,7 @@ public final class InfoCommand extends Inspection<StoreFindings> {
                                 : ", and " + Units.count(entries.expired()) + " that have expired"));
         StoreFindings.Space space = found.space();
         long dead = space.dead() + space.tombstones();
-        printer.line("bytes", Bars.parts(space.live(), dead, Math.max(1, space.live() + dead), TOTAL_BAR, style));
+        printer.line("bytes", Bars.parts(space.live(), dead, Math.max(1, space.live() + dead), TOTAL_BAR_WIDTH, style));
         printer.line(
                 "",
                 style.accent(style.full()) + " " + Units.bytes(space.live()) + " live  "
@@ -130,7 +129,7 @@ public final class InfoCommand extends Inspection<StoreFindings> {
                 Units.bytes(found.keydir().bytes())
                         + String.format(
                                 Locale.ROOT,
-                                " of memory, %.0f %% full",
+                                " of memory, %.0f%% full",
                                 100 * found.keydir().load()));
         printer.line(
                 "store", found.storeId() + ", manifest " + found.generation() + ", version " + found.lastVersion());
@@ -141,24 +140,24 @@ public final class InfoCommand extends Inspection<StoreFindings> {
             return;
         }
         Style style = printer.style();
-        printer.heading(Units.counted(segments.size(), "segment")
-                + (segments.size() > MOST_ROWS ? ", those with the most garbage first" : ""));
-        List<StoreFindings.Segment> rows = segments.size() <= MOST_ROWS
+        printer.heading(
+                Units.counted(segments.size(), "segment") + (segments.size() > MAX_ROWS ? ", most garbage first" : ""));
+        List<StoreFindings.Segment> rows = segments.size() <= MAX_ROWS
                 ? segments
                 : segments.stream()
                         .sorted(Comparator.comparingLong(
                                         (StoreFindings.Segment segment) -> segment.dead() + segment.tombstones())
                                 .reversed())
-                        .limit(MOST_ROWS)
+                        .limit(MAX_ROWS)
                         .toList();
-        Table table = new Table(">segment", "live and garbage", ">bytes", ">live", "state", "hint");
+        TextTable table = new TextTable(">segment", "live and garbage", ">bytes", ">live", "state", "hint");
         long scale =
                 segments.stream().mapToLong(StoreFindings.Segment::bytes).max().orElse(1);
         for (StoreFindings.Segment segment : rows) {
             long dead = segment.dead() + segment.tombstones();
             table.row(
                     Long.toString(segment.id()),
-                    Bars.parts(segment.live(), dead, scale, BAR, style),
+                    Bars.parts(segment.live(), dead, scale, BAR_WIDTH, style),
                     Units.bytes(segment.bytes()),
                     Units.percent(segment.live(), segment.live() + dead),
                     segment.damaged() ? style.bad("damaged") : segment.state(),
@@ -185,21 +184,21 @@ public final class InfoCommand extends Inspection<StoreFindings> {
         long most = spans.stream().mapToLong(StoreFindings.Span::count).max().orElse(1);
         for (StoreFindings.Span span : spans) {
             printer.line(Text.left(span.name(), 16)
-                    + Bars.smooth(span.count(), most, SPAN_BAR, printer.style()) + "  "
+                    + Bars.smooth(span.count(), most, SPAN_BAR_WIDTH, printer.style()) + "  "
                     + Text.right(Units.count(span.count()), Units.count(most).length())
                     + printer.style().dim(Text.right(Units.bytes(span.bytes()), 12)));
         }
     }
 
-    private static void biggest(List<StoreFindings.Big> biggest, ReportPrinter printer) {
+    private static void biggest(List<StoreFindings.LargeEntry> biggest, ReportPrinter printer) {
         if (biggest.isEmpty()) {
             return;
         }
-        printer.heading("biggest entries");
-        Table table = new Table("key", ">key", ">value", "segment file");
-        for (StoreFindings.Big big : biggest) {
+        printer.heading("largest entries");
+        TextTable table = new TextTable("key", ">key", ">value", "segment file");
+        for (StoreFindings.LargeEntry big : biggest) {
             table.row(
-                    Text.shorten(big.key(), MOST_KEY, printer.style()),
+                    Text.shorten(big.key(), MAX_KEY_WIDTH, printer.style()),
                     Units.bytes(big.keyLength()),
                     Units.bytes(big.valueLength()),
                     big.segment());

@@ -8,7 +8,7 @@ import io.stave.cli.inspect.KeyFindings.Match;
 import io.stave.cli.inspect.KeyFindings.Source;
 import io.stave.cli.inspect.KeyFindings.Status;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintCursor;
 import io.stave.engine.format.hint.HintReader;
@@ -58,12 +58,12 @@ final class KeyFinder {
 
     private final StoreDirectory directory;
     private final byte[] key;
-    private final Progress progress;
+    private final ProgressReporter progress;
 
     /** Sealed segments are immutable, so their results survive a retry. */
     private final Map<Long, Probe> sealedProbes = new HashMap<>();
 
-    KeyFinder(StoreDirectory directory, byte[] key, Progress progress) {
+    KeyFinder(StoreDirectory directory, byte[] key, ProgressReporter progress) {
         this.directory = directory;
         this.key = key;
         this.progress = progress;
@@ -132,7 +132,7 @@ final class KeyFinder {
             return;
         }
         // A running writer's latest records have no sync marker after them yet.
-        boolean hasWriter = !probes.isEmpty() && Owner.isThere(directory.path());
+        boolean hasWriter = !probes.isEmpty() && StoreOwner.hasWriter(directory.path());
         for (int i = 0; i < ends.length; i++) {
             probes.get(i).scan(ends[i], hasWriter ? Math.max(ends[i], log.get(i).walked()) : ends[i]);
         }
@@ -201,7 +201,7 @@ final class KeyFinder {
                 }
                 source = filter == Filter.NO ? Source.FILTER : Source.HINT;
             } catch (BadHintException e) {
-                anomalies.add(Anomaly.hint(files, e, Anomaly.SCANS));
+                anomalies.add(Anomaly.hint(files, e, Anomaly.RECOVERY_SCANS_SEGMENT));
                 scan(segment.length(), segment.length());
             }
         }
@@ -210,7 +210,7 @@ final class KeyFinder {
             try {
                 filter = hint.filter().mayContain(fingerprint) ? Filter.MAYBE : Filter.NO;
             } catch (BadHintException e) {
-                anomalies.add(Anomaly.hint(files, e, Anomaly.NEEDS_NO_FILTER));
+                anomalies.add(Anomaly.hint(files, e, Anomaly.RECOVERY_WITHOUT_FILTER));
             }
         }
 
@@ -228,7 +228,7 @@ final class KeyFinder {
                 }
             } catch (BadHintException e) {
                 hint.read(this::offer); // throws again unless the damage is in the index
-                anomalies.add(Anomaly.hint(files, e, Anomaly.NEEDS_NO_INDEX));
+                anomalies.add(Anomaly.hint(files, e, Anomaly.RECOVERY_WITHOUT_INDEX));
             }
         }
 

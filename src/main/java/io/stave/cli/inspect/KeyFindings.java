@@ -27,7 +27,7 @@ public record KeyFindings(
         UNKNOWN
     }
 
-    /** What a hint's Bloom filter says about the key. */
+    /** The result of probing a hint's Bloom filter for the key. */
     public enum Filter {
         /** The segment does not contain the key. */
         NO,

@@ -6,8 +6,8 @@ import io.stave.StoredRecord;
 import java.time.Instant;
 
 /**
- * Compares the keydir that an open makes, from the file KEYDIR or from hints, with one that is made of all records: two
- * walks over one moment.
+ * Compares the keydir that recovery builds, from the KEYDIR file or from hints, with one rebuilt from all records.
+ * Makes two passes over the same point-in-time view.
  */
 final class KeydirCheck {
 
@@ -17,25 +17,25 @@ final class KeydirCheck {
 
     private KeydirCheck() {}
 
-    static Verification.Keydir compare(StoreView view, ReadOnlyStave store) {
+    static VerifyResult.KeydirResult compare(StoreView view, ReadOnlyStave store) {
         KeydirCheck check = new KeydirCheck();
         try (NewestRecords newest = new NewestRecords(view.directory(), view.manifest())) {
-            store.walk(sound(record -> newest.offer(
+            store.walk(ignoringDamage(record -> newest.offer(
                     record.key(),
                     record.version(),
                     record.fate() == StoredRecord.Fate.TOMBSTONE,
                     record.segmentId(),
                     record.offset(),
                     record.length())));
-            store.walk(sound(record -> check.count(record, newest)));
+            store.walk(ignoringDamage(record -> check.count(record, newest)));
         }
-        return new Verification.Keydir("hints", check.keys, check.expected, check.wrong);
+        return new VerifyResult.KeydirResult("hints", check.keys, check.expected, check.wrong);
     }
 
     private void count(StoredRecord record, NewestRecords newest) {
         Instant expiry = record.expiry();
         if (expiry != null && !expiry.isAfter(Instant.now())) {
-            // A writer takes what has expired out of the keydir when it comes by.
+            // A writer removes expired keys from the keydir lazily, so either state is valid.
             return;
         }
         boolean isNewest = newest.isNewest(record.key(), record.segmentId(), record.offset());
@@ -45,8 +45,8 @@ final class KeydirCheck {
         wrong += isNewest == found ? 0 : 1;
     }
 
-    /** Damage was found already, where segments were verified. */
-    static StoredRecord.Visitor sound(StoredRecord.Visitor visitor) {
+    /** Wraps a visitor to ignore damage, which segment verification has already reported. */
+    static StoredRecord.Visitor ignoringDamage(StoredRecord.Visitor visitor) {
         return new StoredRecord.Visitor() {
             @Override
             public void record(StoredRecord record) {

@@ -16,8 +16,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out which record of each key is the newest, from the records themselves. Outside the heap, about 28 bytes a
- * key. First each record is offered, then asked for.
+ * An off-heap index of each key's newest record, built from the records themselves. Uses about 28 bytes per key. All
+ * records must be offered before the first query.
  */
 final class NewestRecords implements AutoCloseable {
 
@@ -36,13 +36,13 @@ final class NewestRecords implements AutoCloseable {
         this.feed = filler.feed(lost -> {});
     }
 
-    /** Takes a record into account; after a tombstone no record of the key is the newest. */
+    /** Adds a record. If a key's latest record is a tombstone, none of its records counts as newest. */
     void offer(byte[] key, long version, boolean tombstone, long segment, long offset, int length) {
         hash.hash(key, 0, key.length, fingerprint);
         feed.offer(fingerprint.high, fingerprint.low, version, tombstone, (int) segment, (int) offset, length, 0);
     }
 
-    /** Whether a record is the newest of its key; all have been offered. */
+    /** Returns whether a record is its key's newest. The first call finishes building the index. */
     boolean isNewest(byte[] key, long segment, long offset) {
         CompactKeydir found = newest;
         if (found == null) {
@@ -56,7 +56,7 @@ final class NewestRecords implements AutoCloseable {
                 && location.offset == offset;
     }
 
-    /** What a filter is asked about the key that was looked at last. */
+    /** Returns the Bloom filter hash of the most recently offered or queried key. */
     long filterFingerprint() {
         return fingerprint.high;
     }
@@ -66,7 +66,7 @@ final class NewestRecords implements AutoCloseable {
         tables.close();
     }
 
-    /** The memory outside the heap. */
+    /** Allocates the off-heap tables. */
     private static final class Tables implements TableMemory {
         private final StoreDirectory directory;
         private final Map<ByteBuffer, Mapping> mappings = new IdentityHashMap<>();

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code stave segment dump}: the records of a segment. */
+/** {@code stave segment dump}: lists the records of a segment. */
 @Command(
         name = "dump",
         header = "List the records of a segment.",
@@ -30,7 +30,6 @@ public final class SegmentDumpCommand extends DumpCommand {
     @Option(names = "--values", description = "Print the values too.")
     private boolean values;
 
-    /** Writes to a terminal. */
     public SegmentDumpCommand(Terminal terminal) {
         super(terminal);
     }

@@ -13,40 +13,40 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A segment and its hint, or one of the two that lies in no store, like a copy from another machine.
+ * A segment and its hint, or a standalone segment or hint file such as a copy from another machine.
  *
- * @param listed what the MANIFEST says of the segment; null if the file lies in no store
- * @param segment the name of the segment's file
- * @param hint the name of the hint; of a file that lies in no store both names are its own
+ * @param listed the segment's MANIFEST entry; null for a standalone file
+ * @param segment the segment's file name
+ * @param hint the hint's file name; for a standalone file, both names are that file's
  */
 record SegmentFiles(StoreDirectory directory, @Nullable ListedSegment listed, String segment, String hint) {
 
     /**
-     * A look at them.
+     * A function that inspects the files.
      *
-     * @param <R> what it finds out
+     * @param <R> the result type
      */
     @FunctionalInterface
-    interface Look<R> {
-        R at(SegmentFiles files) throws IOException;
+    interface Inspector<R> {
+        R inspect(SegmentFiles files) throws IOException;
     }
 
     SegmentFiles(StoreDirectory directory, ListedSegment listed) {
         this(directory, listed, SegmentNames.segment(listed.id()), HintFile.name(listed.id()));
     }
 
-    /** Looks at a file that lies in no store. */
-    static <R> R alone(Path file, Look<R> look) throws IOException {
+    /** Inspects a file that is not part of a store. */
+    static <R> R inspectStandalone(Path file, Inspector<R> look) throws IOException {
         String name = String.valueOf(file.getFileName());
         try (StoreDirectory directory = ReadOnlyDirectory.open(StorePaths.directoryOf(file))) {
-            return look.at(new SegmentFiles(directory, null, name, name));
+            return look.inspect(new SegmentFiles(directory, null, name, name));
         }
     }
 
-    /** Opens the hint, as an open of the store does if it lies in one. */
+    /** Opens the hint. Within a store, validates it against its segment as recovery does. */
     HintReader openHint() throws BadHintException {
         return listed == null
-                ? HintReader.openAlone(directory, hint)
+                ? HintReader.openStandalone(directory, hint)
                 : HintReader.open(directory, listed.storeId(), listed.id(), listed.length(), listed.digest());
     }
 }

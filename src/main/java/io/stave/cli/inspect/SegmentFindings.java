@@ -4,17 +4,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a segment holds, and whether all of it verifies.
+ * The contents of a segment and the result of verifying it.
  *
- * @param segment the segment as the MANIFEST lists it
- * @param fileLength the bytes of the file
- * @param header what its header says; null if that does not verify
- * @param verifiedTo up to where all records verify, in bytes
- * @param synced of an active segment up to where a sync marker vouches, in bytes
- * @param digest the digest of what verifies
- * @param records what was read
- * @param share what is live; null if the store could not be opened to find out
- * @param anomalies what is wrong
+ * @param segment the segment's MANIFEST entry
+ * @param fileLength the file size in bytes
+ * @param header its header; null if that fails verification
+ * @param verifiedTo the offset up to which all records are valid
+ * @param synced for an active segment, the offset covered by a sync marker
+ * @param digest the digest of the valid records
+ * @param records statistics of the records read
+ * @param share its live and dead bytes; null if the store could not be opened
+ * @param anomalies the problems found
  */
 public record SegmentFindings(
         HintFindings.SegmentRef segment,
@@ -23,12 +23,12 @@ public record SegmentFindings(
         long verifiedTo,
         long synced,
         String digest,
-        Records records,
-        HintFindings.@Nullable Share share,
+        RecordStats records,
+        HintFindings.@Nullable SegmentUsage share,
         List<Anomaly> anomalies)
         implements HasAnomalies {
 
-    /** What the header says. */
+    /** The fields of the segment header. */
     public record Header(
             String storeId, long segmentId, long baseVersion, long predecessorId, long predecessorLength) {}
 }

@@ -17,34 +17,34 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a segment from front to back. Of a sealed one everything must verify and have the digest that the MANIFEST
- * knows; of an active one everything below a sync marker, while somebody may be appending behind it (I4).
+ * Verifies a segment sequentially. A sealed segment must be entirely valid and match the digest in the MANIFEST. An
+ * active segment must be valid up to its last sync marker; a writer may be appending after that (I4).
  */
 final class SegmentInspector {
 
     private final @Nullable ListedSegment segment;
     private final boolean hintGood;
-    private final RecordVisitor also;
+    private final RecordVisitor visitor;
     private final SegmentScanner scanner = new SegmentScanner();
     private final List<Anomaly> anomalies = new ArrayList<>();
-    private final Records.Counter records = new Records.Counter();
+    private final RecordStats.Counter records = new RecordStats.Counter();
     private SegmentFindings.@Nullable Header header;
     private long verifiedTo;
     private long synced;
     private String digest = "";
 
     /**
-     * Shows each record to {@code also}; {@code hintGood} decides what an open makes of damage. The segment is null if
-     * the file lies in no store.
+     * Passes each record to the visitor. {@code hintGood} determines how recovery would react to damage. The segment is
+     * null for a standalone file.
      */
     SegmentInspector(@Nullable ListedSegment segment, boolean hintGood, RecordVisitor also) {
         this.segment = segment;
         this.hintGood = hintGood;
-        this.also = also;
+        this.visitor = also;
     }
 
-    /** Reads a segment as it is, with all that an open would make of damage. */
-    static SegmentFindings inspect(SegmentFiles files, RecordVisitor also, HintFindings.@Nullable Share share)
+    /** Inspects a segment, first checking its hint to determine how recovery would react to damage. */
+    static SegmentFindings inspect(SegmentFiles files, RecordVisitor also, HintFindings.@Nullable SegmentUsage share)
             throws IOException {
         boolean hintGood =
                 files.listed() != null && new HintInspector(files).find(null).trusted();
@@ -53,21 +53,21 @@ final class SegmentInspector {
         }
     }
 
-    /** Reads it; the share is for others to find out. */
-    SegmentFindings find(ReadableFile file, HintFindings.@Nullable Share share) throws IOException {
+    /** Reads the segment. {@code share} is passed through to the result. */
+    SegmentFindings find(ReadableFile file, HintFindings.@Nullable SegmentUsage share) throws IOException {
         long length = file.length();
         try {
             read(file);
         } catch (CorruptionException e) {
             anomalies.add(
                     segment == null
-                            ? Anomaly.alone(file.name(), e.offset(), e.expected(), e.actual())
+                            ? Anomaly.standalone(file.name(), e.offset(), e.expected(), e.actual())
                             : Anomaly.of(e, hintGood));
         } catch (FormatVersionException e) {
             if (segment != null) {
                 throw e;
             }
-            anomalies.add(Anomaly.alone(
+            anomalies.add(Anomaly.standalone(
                     file.name(),
                     8,
                     "a format version that this release reads",
@@ -97,7 +97,7 @@ final class SegmentInspector {
                 read.predecessorId(),
                 SegmentLink.predecessorLength(file, read));
         if (segment == null) {
-            readAlone(file, read);
+            readStandalone(file, read);
         } else if (segment.isSealed()) {
             readSealed(segment, file, read);
         } else {
@@ -106,10 +106,10 @@ final class SegmentInspector {
     }
 
     /**
-     * Everything up to the end, or to zeros, must verify: nobody says where the segment ends. A merge writes no base,
-     * and copies in any order.
+     * With no MANIFEST to give the length, everything up to the end of the file or to zero padding must be valid. Merge
+     * output has no base sequence and its records are unordered.
      */
-    private void readAlone(ReadableFile file, SegmentHeader read) throws IOException {
+    private void readStandalone(ReadableFile file, SegmentHeader read) throws IOException {
         ScanResult result = scan(file, read, file.length(), read.baseSequence() > 0);
         synced = result.synced();
         if (!result.clean()) {
@@ -132,13 +132,13 @@ final class SegmentInspector {
                     file.name(),
                     SegmentHeader.LENGTH,
                     String.format("records with digest %016x", segment.digest()),
-                    String.format("records with digest %016x, each of which verifies", result.digest()));
+                    String.format("records with digest %016x, each individually valid", result.digest()));
         }
     }
 
     /**
-     * What does not verify is damage only if it still does not after a sync marker was found behind it: bytes below one
-     * do not change.
+     * Invalid bytes count as damage only if they are still invalid after a later sync marker has been seen, because
+     * bytes before a marker never change.
      */
     private void readActive(ListedSegment segment, ReadableFile file, SegmentHeader read) throws IOException {
         ScanResult result = scan(file, read, file.length(), true);
@@ -173,6 +173,6 @@ final class SegmentInspector {
 
     private void count(RecordCursor record) throws IOException {
         records.add(record);
-        also.record(record);
+        visitor.record(record);
     }
 }

@@ -1,6 +1,6 @@
 package io.stave.cli.inspect;
 
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
@@ -8,7 +8,7 @@ import io.stave.cli.terminal.Units;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 
-/** {@code stave segment show}: what a segment holds. */
+/** {@code stave segment show}: describes a segment and says whether it is valid. */
 @Command(
         name = "show",
         header = "Show what a segment contains, and whether it is valid.",
@@ -25,16 +25,15 @@ import picocli.CommandLine.Command;
             "  stave segment show my-store 7",
             "  stave segment show my-store/0000000000000007.seg"
         })
-public final class SegmentShowCommand extends OneSegment<SegmentFindings> {
+public final class SegmentShowCommand extends SingleSegmentCommand<SegmentFindings> {
 
-    /** Writes to a terminal. */
     public SegmentShowCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    SegmentFindings find(SegmentFiles files, Progress progress) throws IOException {
-        return SegmentInspector.inspect(files, record -> {}, new LiveShares(progress).of(files));
+    SegmentFindings find(SegmentFiles files, ProgressReporter progress) throws IOException {
+        return SegmentInspector.inspect(files, record -> {}, new SegmentUsageCache(progress).of(files));
     }
 
     @Override
@@ -54,9 +53,9 @@ public final class SegmentShowCommand extends OneSegment<SegmentFindings> {
                             + (header.predecessorId() == 0
                                     ? ""
                                     : header.predecessorLength() == 0
-                                            ? ", created ahead, to follow segment " + header.predecessorId()
+                                            ? ", preallocated to follow segment " + header.predecessorId()
                                             : ", follows segment " + header.predecessorId()
-                                                    + " from its byte "
+                                                    + " at offset "
                                                     + Units.count(header.predecessorLength())));
         }
         printer.line("digest", found.digest());
@@ -68,6 +67,6 @@ public final class SegmentShowCommand extends OneSegment<SegmentFindings> {
     private static String verdict(SegmentFindings found, Style style) {
         return found.anomalies().stream().anyMatch(Anomaly::isCorruption)
                 ? style.bad(style.cross() + " damaged")
-                : style.good(style.tick() + " every record verifies");
+                : style.good(style.tick() + " all records are valid");
     }
 }

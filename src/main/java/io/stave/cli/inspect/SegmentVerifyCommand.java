@@ -3,7 +3,7 @@ package io.stave.cli.inspect;
 import io.stave.cli.terminal.Terminal;
 import picocli.CommandLine.Command;
 
-/** {@code stave segment verify}: whether segments verify. */
+/** {@code stave segment verify}: checks the checksums of segments. */
 @Command(
         name = "verify",
         header = "Verify the checksums of segments.",
@@ -17,7 +17,6 @@ import picocli.CommandLine.Command;
         footer = {"", "Examples:", "  stave segment verify my-store", "  stave segment verify --json my-store 7"})
 public final class SegmentVerifyCommand extends PartVerifyCommand {
 
-    /** Writes to a terminal. */
     public SegmentVerifyCommand(Terminal terminal) {
         super(terminal, true);
     }

@@ -1,8 +1,8 @@
 package io.stave.cli.inspect;
 
 import io.stave.ReadOnlyStave;
-import io.stave.cli.common.Inspection;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.common.ReportingCommand;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
@@ -10,16 +10,13 @@ import java.io.IOException;
 import java.util.Map;
 import picocli.CommandLine.Command;
 
-/** {@code stave stats}: the figures of a store. */
+/** {@code stave stats}: prints a store's statistics. */
 @Command(
         name = "stats",
         header = "Show the statistics of a store.",
         description = {
             "",
-            "Shows what the process that has the store open for writing has counted since it opened it:"
-                    + " operations, syncs, merges, space. That process writes them to the file STATS once a second."
-                    + " If there is none, opens the store read-only and shows what is known from that. The names are"
-                    + " those of the Java record 'Stats'.",
+            "Shows the writing process's counters since it opened the store: operations, syncs, merges and space. The writer saves them to the STATS file once per second. Without a writer, opens the store read-only and shows the statistics available that way. Names match the Java record 'Stats'.",
             ""
         },
         footer = {
@@ -29,35 +26,34 @@ import picocli.CommandLine.Command;
             "  stave stats --json my-store | jq '.figures[\"space.deadBytes\"]'",
             "  stave watch my-store   updated every second"
         })
-public final class StatsCommand extends Inspection<StatsCommand.Figures> {
+public final class StatsCommand extends ReportingCommand<StatsCommand.Figures> {
 
-    /** Writes to a terminal. */
     public StatsCommand(Terminal terminal) {
         super(terminal);
     }
 
     /**
-     * The figures, by name.
+     * The statistics by name.
      *
      * @param source where they come from: {@code writer} or {@code store}
-     * @param figures numbers where they are numbers, else text
+     * @param figures numeric and boolean values as such, all others as strings
      */
     public record Figures(String source, Map<String, Object> figures) {}
 
     @Override
-    protected Figures find(Progress progress) throws IOException {
-        Map<String, Object> live = Owner.of(store()) == null ? null : StatsFigures.read(store());
+    protected Figures find(ProgressReporter progress) throws IOException {
+        Map<String, Object> live = StoreOwner.of(store()) == null ? null : FlatStats.read(store());
         if (live != null) {
             return new Figures("writer", live);
         }
         try (ReadOnlyStave store = openReadOnly(progress)) {
-            return new Figures("store", StatsFigures.of(store.stats()));
+            return new Figures("store", FlatStats.of(store.stats()));
         }
     }
 
     @Override
     protected void show(Figures found, ReportPrinter printer) {
-        printer.heading(found.source().equals("writer") ? "as the writer counts" : "as counted by opening the store");
+        printer.heading(found.source().equals("writer") ? "reported by the writer" : "from a read-only open");
         int width =
                 found.figures().keySet().stream().mapToInt(String::length).max().orElse(0);
         found.figures()

@@ -1,8 +1,8 @@
 package io.stave.cli.inspect;
 
-import io.stave.cli.common.ByteForm;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
@@ -11,28 +11,28 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Verifies segments, and hints against them. */
+/** Verifies segments, and checks hints against them. */
 final class StoreCheck {
 
     private final StoreView view;
     private final boolean segments;
     private final boolean hints;
-    private final Progress progress;
+    private final ProgressReporter progress;
 
-    private final List<Verification.Checked> checked = new ArrayList<>();
+    private final List<VerifyResult.SegmentResult> checked = new ArrayList<>();
     private final List<Anomaly> anomalies = new ArrayList<>();
     private long done;
 
-    /** Verifies what is asked for. */
-    StoreCheck(StoreView view, boolean segments, boolean hints, Progress progress) {
+    /** {@code segments} and {@code hints} select what to verify. */
+    StoreCheck(StoreView view, boolean segments, boolean hints, ProgressReporter progress) {
         this.view = view;
         this.segments = segments;
         this.hints = hints;
         this.progress = progress;
     }
 
-    /** Verifies one segment, or all. */
-    Verification run(@Nullable String only) throws IOException {
+    /** Verifies the named segment, or all segments if {@code only} is null. */
+    VerifyResult run(@Nullable String only) throws IOException {
         if (only == null) {
             view.forEach(this::check);
         } else {
@@ -44,8 +44,8 @@ final class StoreCheck {
                 return () -> anomalies;
             });
         }
-        checked.sort(Comparator.comparingLong(Verification.Checked::id));
-        return new Verification(
+        checked.sort(Comparator.comparingLong(VerifyResult.SegmentResult::id));
+        return new VerifyResult(
                 view.directory().path().toString(),
                 view.manifest().generation(),
                 List.copyOf(checked),
@@ -59,7 +59,7 @@ final class StoreCheck {
         String state = segment.isSealed() ? "sealed" : "active";
         if (file == null) {
             anomalies.add(Anomaly.missing(segment));
-            checked.add(new Verification.Checked(segment.id(), files.segment(), state, 0, null, false, null));
+            checked.add(new VerifyResult.SegmentResult(segment.id(), files.segment(), state, 0, null, false, null));
             return;
         }
         int before = anomalies.size();
@@ -70,13 +70,13 @@ final class StoreCheck {
         if (found != null) {
             anomalies.addAll(found.anomalies());
         }
-        Verification.HintState hintState = hints && segment.isSealed() ? hint(files, hint, file, sound) : null;
-        if (anomalies.size() > before && !view.listedStill(segment.id())) {
-            // A merge has replaced it meanwhile, and taken the hint away.
+        VerifyResult.HintState hintState = hints && segment.isSealed() ? hint(files, hint, file, sound) : null;
+        if (anomalies.size() > before && !view.isStillListed(segment.id())) {
+            // A concurrent merge has replaced the segment and deleted its hint.
             anomalies.subList(before, anomalies.size()).clear();
             hintState = null;
         }
-        checked.add(new Verification.Checked(
+        checked.add(new VerifyResult.SegmentResult(
                 segment.id(),
                 file.name(),
                 state,
@@ -98,27 +98,27 @@ final class StoreCheck {
                 .sum();
     }
 
-    private Verification.HintState hint(SegmentFiles files, HintFindings hint, ReadableFile file, boolean sound)
+    private VerifyResult.HintState hint(SegmentFiles files, HintFindings hint, ReadableFile file, boolean sound)
             throws IOException {
         anomalies.addAll(hint.anomalies());
         if (hint.isMissing()) {
-            return Verification.HintState.MISSING;
+            return VerifyResult.HintState.MISSING;
         }
-        if (!hint.isSound()) {
-            return Verification.HintState.REJECTED;
+        if (!hint.isValid()) {
+            return VerifyResult.HintState.REJECTED;
         }
         if (!sound) {
-            return Verification.HintState.NOT_COMPARED;
+            return VerifyResult.HintState.NOT_COMPARED;
         }
-        HintDiff.Result diff = new HintDiff(files, view.manifest(), ByteForm.AUTO, 1).compare(file);
+        HintDiff.Result diff = new HintDiff(files, view.manifest(), ByteEncoding.AUTO, 1).compare(file);
         if (diff.differing() > 0) {
             anomalies.add(Anomaly.different(files, diff));
-            return Verification.HintState.DIFFERENT;
+            return VerifyResult.HintState.DIFFERENT;
         }
         if (!diff.anomalies().isEmpty()) {
             anomalies.addAll(diff.anomalies());
-            return Verification.HintState.NOT_COMPARED;
+            return VerifyResult.HintState.NOT_COMPARED;
         }
-        return Verification.HintState.GOOD;
+        return VerifyResult.HintState.GOOD;
     }
 }

@@ -9,24 +9,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store holds and what its bytes are, at one moment.
+ * A point-in-time summary of a store's contents and space usage.
  *
  * @param store the directory
- * @param time when it was looked at
- * @param storeId its id
- * @param generation which MANIFEST it was
- * @param writer who has it open for writing, if that can be told
- * @param keys keys, with those whose value has expired
- * @param lastVersion the largest version
- * @param files what the directory takes on the disk
- * @param space what the bytes of segments are; live and dead as a merge would count them
- * @param keydir the keydir
+ * @param time when it was inspected
+ * @param storeId the store's id
+ * @param generation the MANIFEST generation
+ * @param writer the process that has it open for writing, if known
+ * @param keys the number of keys, including expired ones
+ * @param lastVersion the highest version
+ * @param files disk usage by file type
+ * @param space live and dead bytes in segments, as a merge would count them
+ * @param keydir keydir statistics
  * @param segments the segments
- * @param entries what was found by reading every record; null if that was not asked for
- * @param blobs the large values; null if there are none
+ * @param entries the results of reading every record; null if that was not requested
+ * @param blobs blob statistics; null if there are no blobs
  * @param merge what a merge would do
- * @param recovery what an open does
- * @param anomalies what is wrong, as far as it was looked at
+ * @param recovery the work done to open the store
+ * @param anomalies the problems found in the parts that were read
  */
 public record StoreFindings(
         String store,
@@ -36,7 +36,7 @@ public record StoreFindings(
         @Nullable Writer writer,
         long keys,
         long lastVersion,
-        Disk files,
+        DiskUsage files,
         Space space,
         Stats.Keydir keydir,
         List<Segment> segments,
@@ -50,17 +50,17 @@ public record StoreFindings(
     /** A process that has the store open for writing. */
     public record Writer(long pid, String host, String since) {}
 
-    /** What the files take, in bytes. */
-    public record Disk(long segments, long hints, long blobs, long others, long total) {}
+    /** Disk usage by file type, in bytes. */
+    public record DiskUsage(long segments, long hints, long blobs, long others, long total) {}
 
-    /** What the bytes of all segments are. */
+    /** A breakdown of the bytes in all segments. */
     public record Space(long bytes, long live, long dead, long expired, long tombstones, double amplification) {}
 
     /**
-     * A segment.
+     * Statistics of one segment.
      *
-     * @param written when its file was written last: by the merge that made it, or the last append
-     * @param hint whether an open would believe its hint; null for an active one
+     * @param written the file's modification time: the last append, or the merge that created it
+     * @param hint whether recovery would trust its hint; null for an active segment
      */
     public record Segment(
             long id,
@@ -76,39 +76,39 @@ public record StoreFindings(
             @Nullable Boolean hint) {}
 
     /**
-     * What is live.
+     * Statistics of the live entries.
      *
-     * @param count how many entries
-     * @param expired how many more have expired
-     * @param keyLengths the lengths of their keys, and the bytes of their records
-     * @param valueLengths the lengths of their values, and the bytes of their records
-     * @param ages how long ago the file was written that they lie in
-     * @param timesToLive how long they have left to live, of those that expire
-     * @param biggest the entries with the longest records
+     * @param count the number of live entries
+     * @param expired the number of expired entries, not included in {@code count}
+     * @param keyLengths record counts and sizes by key length
+     * @param valueLengths record counts and sizes by value length
+     * @param ages entries by the age of their segment file
+     * @param timesToLive expiring entries by remaining time to live
+     * @param biggest the largest entries
      */
     public record Entries(
             long count,
             long expired,
-            List<Histogram.Bucket> keyLengths,
-            List<Histogram.Bucket> valueLengths,
+            List<RecordHistogram.Bucket> keyLengths,
+            List<RecordHistogram.Bucket> valueLengths,
             List<Span> ages,
             List<Span> timesToLive,
-            List<Big> biggest) {}
+            List<LargeEntry> biggest) {}
 
-    /** Entries that have something in common, and the bytes of their records. */
+    /** A named time range, with the number of entries in it and the size of their records. */
     public record Span(String name, long count, long bytes) {}
 
-    /** An entry with a long record. */
-    public record Big(String key, int keyLength, long valueLength, String segment) {}
+    /** One of the largest entries. */
+    public record LargeEntry(String key, int keyLength, long valueLength, String segment) {}
 
     /**
-     * What an open does.
+     * The work done to open the store.
      *
-     * @param report what the open for reading did
-     * @param phases how long each phase of that took, in milliseconds: all of them together as long as the open
+     * @param report the recovery report of the read-only open
+     * @param phases the duration of each phase in milliseconds; they add up to the whole open
      */
     public record Recovery(RecoveryReport report, List<Phase> phases) {}
 
-    /** A phase of an open. */
+    /** One phase of recovery. */
     public record Phase(String name, long bytes, double millis) {}
 }

@@ -8,8 +8,8 @@ import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoredRecord;
-import io.stave.cli.common.ByteForm;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.common.ByteEncoding;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.engine.format.blob.BlobNames;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.hint.HintFile;
@@ -35,14 +35,13 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out what a store holds, without a lock and without a write. */
+/** Collects a store's {@link StoreFindings} without locking or modifying it. */
 public final class StoreInspector {
 
-    /** A key is shown up to so many bytes. */
-    private static final int LONGEST_KEY = 120;
+    private static final int MAX_KEY_BYTES_SHOWN = 120;
 
-    /** What people think in when it comes to ages, by the end in milliseconds. */
-    private static final SortedMap<Long, String> TIMES = new TreeMap<>(Map.of(
+    /** Labels of the age and TTL buckets, by upper bound in milliseconds. */
+    private static final SortedMap<Long, String> TIME_BUCKETS = new TreeMap<>(Map.of(
             Duration.ofMinutes(1).toMillis(),
             "up to a minute",
             Duration.ofHours(1).toMillis(),
@@ -59,20 +58,20 @@ public final class StoreInspector {
             "longer"));
 
     private final Path store;
-    private final ByteForm form;
+    private final ByteEncoding form;
     private final int biggest;
     private final boolean quick;
-    private final Progress progress;
+    private final ProgressReporter progress;
     private final List<Anomaly> anomalies = new ArrayList<>();
 
     /**
-     * Prepares to look.
+     * Creates an inspector.
      *
-     * @param form how keys are shown
-     * @param biggest how many of the biggest entries to tell
-     * @param quick whether to leave out what takes reading every record
+     * @param form the encoding for displayed keys
+     * @param biggest how many of the largest entries to report
+     * @param quick whether to skip everything that requires reading all records
      */
-    public StoreInspector(Path store, ByteForm form, int biggest, boolean quick, Progress progress) {
+    public StoreInspector(Path store, ByteEncoding form, int biggest, boolean quick, ProgressReporter progress) {
         this.store = store;
         this.form = form;
         this.biggest = biggest;
@@ -80,9 +79,8 @@ public final class StoreInspector {
         this.progress = progress;
     }
 
-    /** Looks. */
     public StoreFindings find() throws IOException {
-        Phases phases = new Phases(progress);
+        RecoveryPhaseTimer phases = new RecoveryPhaseTimer(progress);
         try (StoreView view = StoreView.open(store)) {
             BlobsInspector blobs = new BlobsInspector(view.directory());
             try (ReadOnlyStave opened =
@@ -98,10 +96,10 @@ public final class StoreInspector {
             throws IOException {
         Instant now = Instant.now();
         Stats stats = opened.stats();
-        Entries entries = null;
+        EntryCollector entries = null;
         if (!quick) {
             progress.begin("reading every record");
-            entries = new Entries(now, stats.space().diskBytes(), blobs);
+            entries = new EntryCollector(now, stats.space().diskBytes(), blobs);
             opened.walk(entries);
         }
         List<StoreFindings.Segment> segments = new ArrayList<>();
@@ -115,7 +113,7 @@ public final class StoreInspector {
                 now,
                 view.manifest().storeId().toString(),
                 view.manifest().generation(),
-                Owner.of(store),
+                StoreOwner.of(store),
                 stats.keys(),
                 stats.lastVersion(),
                 files(),
@@ -129,26 +127,27 @@ public final class StoreInspector {
                 List.copyOf(anomalies));
     }
 
-    /** Looks at every record once, and sums up what is live and what has expired. */
-    private final class Entries implements StoredRecord.Visitor {
+    /** Visits every record once and aggregates the live and expired entries. */
+    private final class EntryCollector implements StoredRecord.Visitor {
         private final Instant now;
         private final long total;
         private final BlobsInspector blobs;
         private final Map<Long, Instant> written = new HashMap<>();
         private final Map<Long, Long> expiredBytes = new HashMap<>();
-        private final Histogram keyLengths = Histogram.ofLengths();
-        private final Histogram valueLengths = Histogram.ofLengths();
-        private final Histogram ages = ofTimes();
-        private final Histogram timesToLive = ofTimes();
-        private final PriorityQueue<Big> longest = new PriorityQueue<>(Comparator.comparingLong(Big::length));
+        private final RecordHistogram keyLengths = RecordHistogram.ofLengths();
+        private final RecordHistogram valueLengths = RecordHistogram.ofLengths();
+        private final RecordHistogram ages = ofTimes();
+        private final RecordHistogram timesToLive = ofTimes();
+        private final PriorityQueue<Candidate> longest =
+                new PriorityQueue<>(Comparator.comparingLong(Candidate::length));
         private long live;
         private long expired;
         private long done;
 
-        /** An entry that may be among the biggest. */
-        private record Big(long length, StoreFindings.Big entry) {}
+        /** A candidate for the list of largest entries. */
+        private record Candidate(long length, StoreFindings.LargeEntry entry) {}
 
-        Entries(Instant now, long total, BlobsInspector blobs) {
+        EntryCollector(Instant now, long total, BlobsInspector blobs) {
             this.now = now;
             this.total = total;
             this.blobs = blobs;
@@ -192,10 +191,12 @@ public final class StoreInspector {
 
         private void keep(StoredRecord record, long bytes) {
             byte[] key = record.key();
-            String shown =
-                    key.length <= LONGEST_KEY ? form.show(key) : form.show(Arrays.copyOf(key, LONGEST_KEY)) + "...";
+            String shown = key.length <= MAX_KEY_BYTES_SHOWN
+                    ? form.show(key)
+                    : form.show(Arrays.copyOf(key, MAX_KEY_BYTES_SHOWN)) + "...";
             String segment = SegmentNames.segment(record.segmentId());
-            longest.add(new Big(bytes, new StoreFindings.Big(shown, key.length, record.valueLength(), segment)));
+            longest.add(new Candidate(
+                    bytes, new StoreFindings.LargeEntry(shown, key.length, record.valueLength(), segment)));
             if (longest.size() > biggest) {
                 longest.remove();
             }
@@ -215,22 +216,23 @@ public final class StoreInspector {
                     spans(ages),
                     spans(timesToLive),
                     longest.stream()
-                            .sorted(Comparator.comparingLong(Big::length)
+                            .sorted(Comparator.comparingLong(Candidate::length)
                                     .reversed()
                                     .thenComparing(big -> big.entry().key()))
-                            .map(Big::entry)
+                            .map(Candidate::entry)
                             .toList());
         }
     }
 
-    private static Histogram ofTimes() {
-        return new Histogram(TIMES.keySet().stream().mapToLong(Long::longValue).toArray());
+    private static RecordHistogram ofTimes() {
+        return new RecordHistogram(
+                TIME_BUCKETS.keySet().stream().mapToLong(Long::longValue).toArray());
     }
 
-    private static List<StoreFindings.Span> spans(Histogram times) {
+    private static List<StoreFindings.Span> spans(RecordHistogram times) {
         return times.buckets().stream()
-                .map(bucket ->
-                        new StoreFindings.Span(TIMES.getOrDefault(bucket.to(), ""), bucket.count(), bucket.bytes()))
+                .map(bucket -> new StoreFindings.Span(
+                        TIME_BUCKETS.getOrDefault(bucket.to(), ""), bucket.count(), bucket.bytes()))
                 .toList();
     }
 
@@ -249,7 +251,10 @@ public final class StoreInspector {
                 hintTrusted(stats.id(), view));
     }
 
-    /** The binding and the filter's place: what an open looks at first. The rest is for 'hint verify'. */
+    /**
+     * Runs only recovery's initial checks: the binding to the segment and the filter's position. {@code hint verify}
+     * does the rest.
+     */
     private @Nullable Boolean hintTrusted(long id, StoreView view) {
         ListedSegment listed = view.manifest().segment(id).orElse(null);
         if (listed == null || !listed.isSealed()) {
@@ -258,7 +263,7 @@ public final class StoreInspector {
         try (HintReader hint = new SegmentFiles(view.directory(), listed).openHint()) {
             return hint.entries() >= 0;
         } catch (BadHintException e) {
-            // One that is not there yet, or not any more, says nothing.
+            // A hint that is not written yet, or already deleted, is not damaged.
             return Files.exists(store.resolve(HintFile.name(id))) ? Boolean.FALSE : null;
         }
     }
@@ -274,7 +279,7 @@ public final class StoreInspector {
             return Files.getLastModifiedTime(store.resolve(SegmentNames.segment(segmentId)))
                     .toInstant();
         } catch (IOException e) {
-            return null; // a merge has replaced it
+            return null; // replaced by a merge
         }
     }
 
@@ -294,7 +299,7 @@ public final class StoreInspector {
         return segments.stream().mapToLong(part).sum();
     }
 
-    private StoreFindings.Disk files() throws IOException {
+    private StoreFindings.DiskUsage files() throws IOException {
         long segments = 0;
         long hints = 0;
         long blobs = 0;
@@ -314,14 +319,14 @@ public final class StoreInspector {
                 }
             }
         }
-        return new StoreFindings.Disk(segments, hints, blobs, others, segments + hints + blobs + others);
+        return new StoreFindings.DiskUsage(segments, hints, blobs, others, segments + hints + blobs + others);
     }
 
     private static long length(Path file) throws IOException {
         try {
             return Files.isRegularFile(file) ? Files.size(file) : 0;
         } catch (NoSuchFileException e) {
-            return 0; // gone since the directory was listed
+            return 0; // deleted since the directory was listed
         }
     }
 }

@@ -19,8 +19,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a store as its MANIFEST lists them, read beside whoever writes them: no lock, no write. When a listed
- * file is gone, a merge has replaced it, and a newer MANIFEST says by what.
+ * A read-only, lock-free view of the files in a store's MANIFEST, safe to use while another process writes. If a listed
+ * file disappears, a merge has replaced it and a newer MANIFEST lists the replacement.
  */
 public final class StoreView implements AutoCloseable {
 
@@ -32,20 +32,20 @@ public final class StoreView implements AutoCloseable {
         this.manifest = manifest;
     }
 
-    /** Is shown segment after segment. */
+    /** Visits segments one at a time. */
     @FunctionalInterface
-    interface Look {
+    interface SegmentVisitor {
         /**
-         * Called with each segment, open, or without its file if that is not there although it ought to be. A
-         * {@link NoSuchFileException} means that the segment has gone meanwhile.
+         * Called with each segment and its open file, or null if the file is unexpectedly missing. Throwing
+         * {@link NoSuchFileException} signals that the segment has just been removed.
          */
-        void at(ListedSegment segment, @Nullable ReadableFile file) throws IOException;
+        void visit(ListedSegment segment, @Nullable ReadableFile file) throws IOException;
     }
 
     /**
      * Reads the MANIFEST.
      *
-     * @throws CorruptionException if it does not verify
+     * @throws CorruptionException if it fails verification
      */
     public static StoreView open(Path store) throws IOException {
         StoreDirectory directory = ReadOnlyDirectory.open(store);
@@ -56,7 +56,7 @@ public final class StoreView implements AutoCloseable {
             throw new CorruptionException(
                     ManifestFile.NAME,
                     0,
-                    "a manifest, for the directory holds segments",
+                    "a manifest, since the directory contains segments",
                     "no file",
                     "Restore MANIFEST from a copy.");
         } catch (IOException | RuntimeException e) {
@@ -65,25 +65,24 @@ public final class StoreView implements AutoCloseable {
         }
     }
 
-    /** The directory, for reading. */
     public StoreDirectory directory() {
         return directory;
     }
 
-    /** The MANIFEST as it was read last. */
+    /** Returns the most recently read MANIFEST. */
     public Manifest manifest() {
         return manifest;
     }
 
-    /** Looks at each segment once: those that are listed, and those that replace them while one looks. */
-    void forEach(Look look) throws IOException {
+    /** Visits each segment once, including those that concurrent merges create as replacements. */
+    void forEach(SegmentVisitor look) throws IOException {
         Set<Long> seen = new HashSet<>();
         boolean replaced = true;
         while (replaced) {
             replaced = false;
             for (ListedSegment segment : manifest.segments()) {
                 if (seen.add(segment.id())) {
-                    replaced |= !look(segment, look);
+                    replaced |= !visitSegment(segment, look);
                 }
             }
             if (replaced) {
@@ -93,56 +92,56 @@ public final class StoreView implements AutoCloseable {
     }
 
     /** Returns false if the segment has been replaced. */
-    private boolean look(ListedSegment segment, Look look) throws IOException {
+    private boolean visitSegment(ListedSegment segment, SegmentVisitor look) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
-            look.at(segment, file);
+            look.visit(segment, file);
         } catch (NoSuchFileException e) {
-            if (!listedStill(segment.id())) {
+            if (!isStillListed(segment.id())) {
                 return false;
             }
-            look.at(segment, null);
+            look.visit(segment, null);
         }
         return true;
     }
 
     /**
-     * Looks at one segment that is listed. Its files are unlinked one after the other, so that what is missing of it
-     * may be gone like the rest.
+     * Inspects one listed segment. A merge unlinks its files one at a time, so a missing file may just mean that the
+     * segment is being removed.
      *
-     * @throws CorruptionException if the segment is not there although it ought to be
-     * @throws CommandException if something is wrong, and a merge has replaced the segment meanwhile
+     * @throws CorruptionException if the segment is missing but still listed
+     * @throws CommandException if a problem was found and a merge has since replaced the segment
      */
-    <F extends HasAnomalies> F find(ListedSegment segment, SegmentFiles.Look<F> look) throws IOException {
+    <F extends HasAnomalies> F find(ListedSegment segment, SegmentFiles.Inspector<F> look) throws IOException {
         SegmentFiles files = new SegmentFiles(directory, segment);
         try {
-            F found = look.at(files);
-            if (found.anomalies().isEmpty() || listedStill(segment.id())) {
+            F found = look.inspect(files);
+            if (found.anomalies().isEmpty() || isStillListed(segment.id())) {
                 return found;
             }
         } catch (NoSuchFileException e) {
-            if (listedStill(segment.id())) {
+            if (isStillListed(segment.id())) {
                 throw new CorruptionException(
                         files.segment(),
                         0,
                         "a segment that the MANIFEST lists",
                         "no file",
-                        "Put it back from a copy, or see what 'stave repair --dry-run' says.");
+                        "Restore it from a backup, or run 'stave repair --dry-run'.");
             }
         }
         throw new CommandException(
                 ExitCode.FAILED, "a merge has just replaced " + files.segment() + ": see 'stave info'");
     }
 
-    /** Whether the MANIFEST of now lists a segment; if not, what was read of it says nothing about the store. */
-    boolean listedStill(long segmentId) throws IOException {
+    /** Returns whether the current MANIFEST still lists a segment. If not, findings about it are irrelevant. */
+    boolean isStillListed(long segmentId) throws IOException {
         return ManifestFile.isCurrent(directory, manifest)
                 || ManifestFile.read(directory).segment(segmentId).isPresent();
     }
 
     /**
-     * Finds the segment that is meant: by its number, or by the name of its file or its hint.
+     * Finds a segment by its id, its file name or its hint's file name.
      *
-     * @throws CommandException if there is none
+     * @throws CommandException if there is no such segment
      */
     public ListedSegment segment(String name) {
         long id = id(name);

@@ -2,8 +2,8 @@ package io.stave.cli.inspect;
 
 import io.stave.CorruptionException;
 import io.stave.ReadOnlyStave;
-import io.stave.cli.common.Inspection;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.common.ReportingCommand;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Terminal;
 import java.io.IOException;
@@ -12,33 +12,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code stave verify}: the whole store. */
+/** {@code stave verify}: verifies a whole store. */
 @Command(
         name = "verify",
         header = "Verify a whole store: every checksum, every hint, the index.",
         description = {
             "",
             "Reads the MANIFEST, every record of every segment, every hint and every chunk of every large"
-                    + " value. Then checks that the index of keys (the keydir) that an open would load agrees with"
+                    + " value. Then checks that the keydir (the in-memory index) that recovery would load agrees with"
                     + " the records. Takes no lock: other processes may write and merge meanwhile. Exits with 3 if"
                     + " anything is damaged.",
             ""
         },
         footer = {"", "Examples:", "  stave verify my-store", "  stave verify --json my-store | jq .anomalies"})
-public final class VerifyCommand extends Inspection<Verification> {
+public final class VerifyCommand extends ReportingCommand<VerifyResult> {
 
-    /** Writes to a terminal. */
     public VerifyCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected Verification find(Progress progress) throws IOException {
+    protected VerifyResult find(ProgressReporter progress) throws IOException {
         try (StoreView view = StoreView.open(store())) {
             progress.begin("verifying segments and hints");
-            Verification files = new StoreCheck(view, true, true, progress).run(null);
+            VerifyResult files = new StoreCheck(view, true, true, progress).run(null);
             List<Anomaly> anomalies = new ArrayList<>(files.anomalies());
-            Verification.Keydir keydir;
+            VerifyResult.KeydirResult keydir;
             BlobFindings blobs;
             BlobsInspector look = new BlobsInspector(view.directory());
             try (ReadOnlyStave store = openReadOnly(progress)) {
@@ -51,26 +50,26 @@ public final class VerifyCommand extends Inspection<Verification> {
                 keydir = null;
                 blobs = look.files();
             }
-            return new Verification(
+            return new VerifyResult(
                     files.store(), files.generation(), files.segments(), keydir, blobs, List.copyOf(anomalies));
         }
     }
 
-    private static Verification.@Nullable Keydir keydir(
-            StoreView view, ReadOnlyStave store, List<Anomaly> anomalies, Progress progress) {
+    private static VerifyResult.@Nullable KeydirResult keydir(
+            StoreView view, ReadOnlyStave store, List<Anomaly> anomalies, ProgressReporter progress) {
         progress.begin("comparing the keydir with all records");
-        Verification.Keydir keydir = KeydirCheck.compare(view, store);
+        VerifyResult.KeydirResult keydir = KeydirCheck.compare(view, store);
 
         boolean damaged = anomalies.stream().anyMatch(found -> found.severity() == Anomaly.Severity.DATA_LOST);
         if (!damaged && (keydir.wrong() > 0 || keydir.keys() != keydir.expected())) {
             anomalies.add(Anomaly.keydir(keydir));
         }
-        // Of damaged segments a keydir knows more than can be read: that says nothing about it.
+        // The keydir may refer to unreadable records in damaged segments, so the comparison would be meaningless.
         return damaged ? null : keydir;
     }
 
     @Override
-    protected void show(Verification found, ReportPrinter printer) {
+    protected void show(VerifyResult found, ReportPrinter printer) {
         found.show(printer);
     }
 }

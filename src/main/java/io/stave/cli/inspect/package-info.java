@@ -1,5 +1,6 @@
 /**
- * The commands that look into a store and its files, beside whoever writes them: hint, segment, info, stats, verify.
+ * Read-only inspection commands, which are safe to run while another process writes: hint, segment, info, stats and
+ * verify.
  */
 @NullMarked
 package io.stave.cli.inspect;

@@ -4,41 +4,40 @@ import io.stave.cli.terminal.Text;
 import java.util.Locale;
 
 /**
- * Text of HTML that grows. Whatever comes from a store goes through {@link #text}: a key may hold HTML, and what would
- * turn the page around.
+ * An HTML builder. Everything read from a store must go through {@link #text}, because keys may contain markup or
+ * bidirectional overrides.
  */
 final class Html {
 
     private final StringBuilder page = new StringBuilder(64 * 1024);
 
-    /** Appends what is HTML already. */
+    /** Appends markup without escaping it. */
     Html raw(String html) {
         page.append(html);
         return this;
     }
 
-    /** Appends text. */
+    /** Appends escaped text. */
     Html text(String text) {
         page.append(escape(text));
         return this;
     }
 
-    /** Appends an element around text. */
+    /** Appends an element that contains escaped text. */
     Html element(String tag, String text) {
         return raw("<" + tag + ">").text(text).raw("</" + tag.split(" ", 2)[0] + ">");
     }
 
-    /** Appends a cell of a table. */
     Html cell(String kind, String text) {
         return element("td class=\"" + kind + "\"", text);
     }
 
-    /** Appends a cell with a bar, which is made of {@link #part}s. */
+    /** Appends a table cell with a bar made of {@link #part}s. */
     Html bar(String parts) {
         return raw("<td class=\"bar\"><div class=\"stack\">" + parts + "</div></td>");
     }
 
-    /** Appends a row with the name of something, a bar, and what that stands for. */
+    /** Appends a table row with a label, a bar and numbers. */
     Html row(String name, String parts, String... numbers) {
         raw("<tr>").cell("label", name).bar(parts);
         for (String number : numbers) {
@@ -47,7 +46,7 @@ final class Html {
         return raw("</tr>");
     }
 
-    /** Text as it may stand in an element or an attribute. */
+    /** Escapes text for use in an element or attribute. */
     static String escape(String text) {
         return Text.safe(text)
                 .replace("&", "&amp;")
@@ -57,7 +56,7 @@ final class Html {
                 .replace("'", "&#39;");
     }
 
-    /** A part of a bar, with what it says when pointed at. */
+    /** Returns one section of a stacked bar, with a tooltip. */
     static String part(String kind, long part, long whole, String title) {
         if (part <= 0 || whole <= 0) {
             return "";

@@ -4,7 +4,7 @@ import io.stave.cli.common.BytesOptions;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.inspect.StoreFindings;
 import io.stave.cli.inspect.StoreInspector;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
@@ -17,14 +17,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code stave report}: a store as a page to look at. */
+/** {@code stave report}: writes an HTML report on a store. */
 @Command(
         name = "report",
         header = "Write a report about a store as an HTML page.",
         description = {
             "",
-            "Shows what 'stave info' shows, with charts, in one file that needs no network. The page"
-                    + " contains the JSON of 'stave info --json' too. Takes no lock. Reads every record. Exits with"
+            "Shows what 'stave info' shows, with charts, in a single self-contained file. The page also embeds the output of 'stave info --json'. Takes no lock. Reads every record. Exits with"
                     + " 3 if it finds damage.",
             ""
         },
@@ -40,14 +39,13 @@ public final class ReportCommand extends StoreCommand {
     @Option(names = "--biggest", paramLabel = "COUNT", description = "Number of largest entries to show. Default: 20.")
     private int biggest = 20;
 
-    /** Writes to a terminal. */
     public ReportCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected int run(Progress progress) throws IOException {
-        Path target = Objects.requireNonNull(file, "picocli sees to it");
+    protected int run(ProgressReporter progress) throws IOException {
+        Path target = Objects.requireNonNull(file, "set by picocli");
         progress.begin("opening " + store());
         StoreFindings found = new StoreInspector(store(), bytes.form(), biggest, false, progress).find();
         byte[] page = HtmlReport.of(found).getBytes(StandardCharsets.UTF_8);

@@ -1,4 +1,4 @@
-/** The command that draws a store as a page of HTML. */
+/** The {@code stave report} command, which renders a store's statistics as HTML. */
 @NullMarked
 package io.stave.cli.report;
 

@@ -1,6 +1,6 @@
 package io.stave.cli.terminal;
 
-/** Bars of proportional length. Each is exactly as wide as asked for, so that columns behind it stay in line. */
+/** Renders horizontal bars. Each is padded to the requested width so that later columns stay aligned. */
 public final class Bars {
 
     private static final int EIGHTHS = 8;
@@ -8,16 +8,16 @@ public final class Bars {
     private Bars() {}
 
     /**
-     * A bar of two parts, as of live and dead bytes. It has at least one cell unless both parts are nothing.
+     * Renders a two-part bar, such as live and dead bytes. It has at least one cell unless both parts are zero.
      *
-     * @param full what the full cells stand for
-     * @param hollow what the hollow cells stand for, behind them
-     * @param scale what the whole width stands for, at least the sum of both
+     * @param full the amount drawn as solid cells
+     * @param hollow the amount drawn as shaded cells, after the solid ones
+     * @param scale the amount that fills the whole width; at least {@code full + hollow}
      * @param width in characters
      */
     public static String parts(long full, long hollow, long scale, int width, Style style) {
         int taken = full + hollow > 0 ? Math.max(1, cells(full + hollow, scale, width)) : 0;
-        // Rounded within the bar, so that the larger part gets the only cell of a short one.
+        // Round within the bar, so that a one-cell bar shows the larger part.
         int fullCells = cells(full, full + hollow, taken);
         return style.accent(style.full().repeat(fullCells))
                 + style.dim(style.hollow().repeat(taken - fullCells))
@@ -29,10 +29,10 @@ public final class Bars {
     }
 
     /**
-     * A bar of one part, in eighths of a character where there are glyphs for it.
+     * Renders a single bar, with a resolution of 1/8 character if Unicode is available.
      *
-     * @param part what the bar stands for
-     * @param scale what the whole width stands for
+     * @param part the amount to draw
+     * @param scale the amount that fills the whole width
      * @param width in characters
      */
     public static String smooth(long part, long scale, int width, Style style) {

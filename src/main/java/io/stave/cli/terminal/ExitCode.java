@@ -3,32 +3,30 @@ package io.stave.cli.terminal;
 import io.stave.CorruptionException;
 import io.stave.StoreLockedException;
 
-/** What a command tells the shell. */
+/** The exit codes of the CLI. */
 public final class ExitCode {
 
-    /** All is well. */
+    /** Success. */
     public static final int OK = 0;
 
-    /** It did not work, or something is lost. */
+    /** The command failed, or data was lost. */
     public static final int FAILED = 1;
 
-    /** The command line makes no sense. */
+    /** The command line is invalid. */
     public static final int USAGE = 2;
 
-    /** Bytes on disk are not what was written. */
+    /** Data on disk is corrupt. */
     public static final int CORRUPTION = 3;
 
-    /** Somebody else has the store open. */
+    /** Another process holds the store's lock. */
     public static final int LOCKED = 4;
 
-    /**
-     * The program that read an export has ended too early: what the shell reports of one that SIGPIPE ended, 128 + 13.
-     */
-    public static final int READER_GONE = 141;
+    /** The process reading an export exited early. Matches the shell's code for SIGPIPE, 128 + 13. */
+    public static final int BROKEN_PIPE = 141;
 
     private ExitCode() {}
 
-    /** Returns what a failure means to the shell. */
+    /** Maps an exception to an exit code. */
     public static int of(Throwable failure) {
         if (failure instanceof CorruptionException) {
             return CORRUPTION;

@@ -3,7 +3,9 @@ package io.stave.cli.terminal;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Standard output cannot be written. Unchecked, because {@link java.io.PrintStream} hides every IOException. */
+/**
+ * Thrown when a write to standard output fails. Unchecked, because {@link java.io.PrintStream} swallows IOExceptions.
+ */
 public final class OutputException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -15,18 +17,17 @@ public final class OutputException extends RuntimeException {
         this.exitCode = ExitCode.FAILED;
     }
 
-    /** Of data that is not complete because the program that read it has ended, which is nothing to report. */
+    /** Signals a broken pipe: the output is incomplete, but no error is printed. */
     OutputException() {
-        this.exitCode = ExitCode.READER_GONE;
+        this.exitCode = ExitCode.BROKEN_PIPE;
     }
 
-    /** What to report; null if nothing. */
+    /** Returns the error to print, or null for a broken pipe. */
     @Override
     public @Nullable String getMessage() {
         return super.getMessage();
     }
 
-    /** What it tells the shell. */
     public int exitCode() {
         return exitCode;
     }

@@ -2,28 +2,26 @@ package io.stave.cli.terminal;
 
 import java.io.PrintStream;
 
-/** A page of findings: headings, lines of a name and what it has, tables, bars, all a little indented. */
+/** Prints a report as headings with indented lines and tables below them. */
 public final class ReportPrinter {
 
     private static final String INDENT = "  ";
-    private static final int NAME = 14;
+    private static final int LABEL_WIDTH = 14;
 
     private final PrintStream out;
     private final Style style;
     private boolean begun;
 
-    /** Prints to a stream. */
     public ReportPrinter(PrintStream out, Style style) {
         this.out = out;
         this.style = style;
     }
 
-    /** How it looks. */
     public Style style() {
         return style;
     }
 
-    /** Begins a section. */
+    /** Starts a section. */
     public void heading(String title) {
         if (begun) {
             out.println();
@@ -32,19 +30,17 @@ public final class ReportPrinter {
         out.println(style.bold(title));
     }
 
-    /** A name, and what it has. */
+    /** Prints a label and its value. */
     public void line(String name, String what) {
-        line(style.dim(Text.left(name, NAME)) + what);
+        line(style.dim(Text.left(name, LABEL_WIDTH)) + what);
     }
 
-    /** A line. */
     public void line(String text) {
         begun = true;
         out.println((INDENT + text).stripTrailing());
     }
 
-    /** A table. */
-    public void table(Table table) {
+    public void table(TextTable table) {
         if (!table.isEmpty()) {
             table.lines(style).forEach(this::line);
         }

@@ -4,24 +4,25 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Ends a command at the first write that fails, wherever it stands, with an {@link OutputException}. If nobody reads
- * any more, like {@code head} after its last line, that is no failure: the {@link java.io.PrintStream} above notes it,
- * and the command ends as it would have.
+ * Wraps standard output so that the first failed write aborts the command with an {@link OutputException}.
+ *
+ * <p>A closed pipe, as with {@code head}, is not an error: the enclosing {@link java.io.PrintStream} records it and the
+ * command finishes normally.
  */
 public final class StandardOutput extends OutputStream {
 
     private final OutputStream to;
-    private final boolean unread;
+    private final boolean failureMeansNoReader;
 
     /**
-     * Writes to a stream.
+     * Wraps a stream.
      *
-     * @param unread whether a write fails only because nobody reads: another program did and has ended, or the stream
-     *     was closed from the start. The message does not tell everywhere: it is in the language of the user
+     * @param unread whether a write can only fail for lack of a reader, because the stream is a pipe or socket or was
+     *     closed at startup. The exception's message is localized, so it cannot be relied on for this
      */
     public StandardOutput(OutputStream to, boolean unread) {
         this.to = to;
-        this.unread = unread;
+        this.failureMeansNoReader = unread;
     }
 
     @Override
@@ -34,7 +35,7 @@ public final class StandardOutput extends OutputStream {
         try {
             to.write(bytes, offset, length);
         } catch (IOException e) {
-            refuse(e);
+            handleFailure(e);
         }
     }
 
@@ -43,12 +44,12 @@ public final class StandardOutput extends OutputStream {
         try {
             to.flush();
         } catch (IOException e) {
-            refuse(e);
+            handleFailure(e);
         }
     }
 
-    private void refuse(IOException failure) throws IOException {
-        if (unread || String.valueOf(failure.getMessage()).contains("Broken pipe")) {
+    private void handleFailure(IOException failure) throws IOException {
+        if (failureMeansNoReader || String.valueOf(failure.getMessage()).contains("Broken pipe")) {
             throw failure;
         }
         throw new OutputException(failure);

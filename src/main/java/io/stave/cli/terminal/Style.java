@@ -1,48 +1,45 @@
 package io.stave.cli.terminal;
 
 /**
- * How things look: colours and glyphs, or plain text and ASCII where they are not wanted. Colour never carries meaning
- * alone. Pad before painting: the escape sequences have a length, too.
+ * Output styling: colours and Unicode glyphs, with plain ASCII fallbacks. Colour is never the only carrier of meaning.
+ * Pad text before styling it, because escape sequences count toward its length.
  *
- * @param colour whether ANSI colours are written
- * @param unicode whether glyphs beyond ASCII are written
+ * @param colour whether to emit ANSI colours
+ * @param unicode whether to emit non-ASCII glyphs
  */
 public record Style(boolean colour, boolean unicode) {
 
-    /** Every glyph beyond ASCII there is: a charset that lacks one gets none. */
+    /** All non-ASCII glyphs in use. If the charset lacks any of them, none is used. */
     static final String ALL_GLYPHS = "█▉▊▋▌▍▎▏░✔✘…·─│";
 
-    /** No colour, no glyph beyond ASCII. */
+    /** ASCII without colour. */
     public static final Style PLAIN = new Style(false, false);
 
     private static final String RESET = "\u001b[0m";
 
-    /** The same glyphs without colour. */
     public Style withoutColour() {
         return new Style(false, unicode);
     }
 
-    /** What matters most. */
     public String bold(String text) {
         return paint("\u001b[1m", text);
     }
 
-    /** What may be overlooked. */
     public String dim(String text) {
         return paint("\u001b[2m", text);
     }
 
-    /** What is well. */
+    /** Styles text as a success. */
     public String good(String text) {
         return paint("\u001b[32m", text);
     }
 
-    /** What is wrong. */
+    /** Styles text as an error. */
     public String bad(String text) {
         return paint("\u001b[1;31m", text);
     }
 
-    /** What fills a bar. */
+    /** Styles the filled part of a bar. */
     public String accent(String text) {
         return paint("\u001b[36m", text);
     }
@@ -51,48 +48,44 @@ public record Style(boolean colour, boolean unicode) {
         return colour && !text.isEmpty() ? sequence + text + RESET : text;
     }
 
-    /** A full cell of a bar. */
+    /** A solid bar cell. */
     public String full() {
         return unicode ? "█" : "#";
     }
 
-    /** A cell of a bar that is taken, but by nothing of worth. */
+    /** A shaded bar cell, used for garbage. */
     public String hollow() {
         return unicode ? "░" : ".";
     }
 
-    /** A cell of a bar of which only so many eighths, 1 to 7, are full. */
+    /** A bar cell that is {@code count} eighths full, from 1 to 7. */
     String eighths(int count) {
         return unicode ? "▏▎▍▌▋▊▉".substring(count - 1, count) : count >= 4 ? "#" : "";
     }
 
-    /** Says yes. */
     public String tick() {
         return unicode ? "✔" : "ok";
     }
 
-    /** Says no. */
     public String cross() {
         return unicode ? "✘" : "!!";
     }
 
-    /** Stands for what was left out. */
     public String ellipsis() {
         return unicode ? "…" : "...";
     }
 
-    /** Stands between things of equal rank. */
+    /** The separator between items on a line. */
     public String dot() {
         return unicode ? "·" : "-";
     }
 
-    /** Stands for no number, where one does not apply. */
+    /** The placeholder for a number that does not apply. */
     public String none() {
         return unicode ? "─" : "-";
     }
 
-    /** Stands between two columns. */
-    public String wall() {
+    public String columnSeparator() {
         return unicode ? "│" : "|";
     }
 }

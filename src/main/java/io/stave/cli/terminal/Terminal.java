@@ -16,30 +16,30 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a command writes: results to {@code out}, progress and complaints to {@code err}, each with what suits it.
+ * A command's output streams and their capabilities.
  *
- * @param out results, and nothing else
+ * @param out results only
  * @param err progress and errors
- * @param outStyle how {@code out} looks: colour only on a terminal
- * @param errStyle how {@code err} looks
- * @param live whether a line on {@code err} can be overwritten
- * @param attended whether somebody looks at {@code out}: what is meant for eyes goes there only then
+ * @param outStyle the style of {@code out}; coloured only on a terminal
+ * @param errStyle the style of {@code err}
+ * @param live whether lines on {@code err} can be redrawn
+ * @param interactive whether {@code out} is a terminal, and so should get human-readable output
  */
 public record Terminal(
-        PrintStream out, PrintStream err, Style outStyle, Style errStyle, boolean live, boolean attended) {
+        PrintStream out, PrintStream err, Style outStyle, Style errStyle, boolean live, boolean interactive) {
 
     private static final int IN = 0;
     private static final int OUT = 1;
     private static final int ERR = 2;
 
-    /** Of a command that cares for neither: nobody looks at {@code out}. */
+    /** Creates a terminal whose {@code out} is not interactive. */
     public Terminal(PrintStream out, PrintStream err, Style outStyle, Style errStyle, boolean live) {
         this(out, err, outStyle, errStyle, live, false);
     }
 
     /**
-     * The bytes behind {@code out}, for long data that is of use only as a whole: ends the command if nobody reads it.
-     * Closing it does nothing.
+     * Returns {@code out} as a byte stream for bulk data that is useless if truncated. A broken pipe aborts the
+     * command. Closing the stream only flushes it.
      */
     public OutputStream bytesOut() {
         return new FilterOutputStream(out) {
@@ -58,12 +58,12 @@ public record Terminal(
         };
     }
 
-    /** Returns the terminal, or whatever else this process was started with. */
+    /** Returns the standard streams of this process. */
     public static Terminal ofThisProcess() {
         String target = target(OUT);
         boolean unread =
-                target != null && (target.startsWith("pipe:") || target.startsWith("socket:") || isFileOfJava(target));
-        // Not System.out, which hides that a write has failed.
+                target != null && (target.startsWith("pipe:") || target.startsWith("socket:") || isJvmFile(target));
+        // Not System.out, which swallows write errors.
         OutputStream out = new StandardOutput(new FileOutputStream(FileDescriptor.out), unread);
         return of(System.getenv(), isTerminal(OUT), isTerminal(ERR), nativeCharset(), out, System.err);
     }
@@ -71,32 +71,32 @@ public record Terminal(
     /**
      * Returns standard input.
      *
-     * @throws IOException if it is closed: the first file that Java opened, one of its own, is in its place
+     * @throws IOException if it was closed at startup, in which case the JVM has reused the descriptor for one of its
+     *     own files
      */
     public static InputStream in() throws IOException {
         String target = target(IN);
-        if (target != null && isFileOfJava(target)) {
+        if (target != null && isJvmFile(target)) {
             throw new IOException("standard input is closed");
         }
         return System.in;
     }
 
     /**
-     * Whether a stream was closed when this process began: then one of the first files that Java opened is in its
-     * place.
+     * Detects a standard stream that was closed at startup: its descriptor then refers to one of the JVM's own files.
      */
-    private static boolean isFileOfJava(String target) {
+    private static boolean isJvmFile(String target) {
         return target.startsWith(System.getProperty("java.home")) || target.endsWith(".jsa");
     }
 
     /**
-     * Decides how to write.
+     * Chooses the output styles.
      *
-     * @param environment {@code NO_COLOR}, if set and not empty, and {@code TERM=dumb} forbid colour
-     * @param outIsTerminal whether somebody looks at {@code out}, rather than a file or a pipe taking it
-     * @param errIsTerminal likewise of {@code err}
-     * @param charset that of the locale, which decides about glyphs only: text is always in UTF-8, so that no character
-     *     becomes a question mark
+     * @param environment a non-empty {@code NO_COLOR} or {@code TERM=dumb} disables colour
+     * @param outIsTerminal whether {@code out} is a terminal rather than a file or pipe
+     * @param errIsTerminal whether {@code err} is a terminal
+     * @param charset the locale's charset, used only to choose glyphs. Text is always written as UTF-8, so that no
+     *     character turns into a question mark
      */
     static Terminal of(
             Map<String, String> environment,
@@ -107,7 +107,7 @@ public record Terminal(
             OutputStream err) {
         boolean capable = !"dumb".equals(environment.get("TERM"));
         boolean colour = capable && environment.getOrDefault("NO_COLOR", "").isEmpty();
-        // No locale means ASCII to Java, and UTF-8 to practically every terminal in use.
+        // Without a locale the JVM assumes ASCII, but practically every terminal uses UTF-8.
         boolean unicode = charset.equals(StandardCharsets.US_ASCII)
                 || charset.newEncoder().canEncode(Style.ALL_GLYPHS);
         return new Terminal(
@@ -120,8 +120,8 @@ public record Terminal(
     }
 
     /**
-     * Whether a stream of this process leads to a terminal. {@code System.console()} knows only whether standard input
-     * and output both do, or from JDK 22 on not even that; Linux tells for each.
+     * Returns whether a file descriptor is a terminal. {@code System.console()} only tells whether both standard input
+     * and output are, and since JDK 22 not even that, so this asks Linux first.
      */
     private static boolean isTerminal(int descriptor) {
         String target = target(descriptor);
@@ -130,7 +130,7 @@ public record Terminal(
                 : target.startsWith("/dev/pts/") || target.startsWith("/dev/tty") || target.equals("/dev/console");
     }
 
-    /** What a stream of this process leads to; null where there is no Linux to ask. */
+    /** Returns what a file descriptor refers to, or null if {@code /proc} is unavailable. */
     private static @Nullable String target(int descriptor) {
         try {
             return Files.readSymbolicLink(Path.of("/proc/self/fd/" + descriptor))
@@ -148,7 +148,7 @@ public record Terminal(
         try {
             return (boolean) Console.class.getMethod("isTerminal").invoke(console);
         } catch (NoSuchMethodException e) {
-            return true; // before JDK 22 there is a console only if there is a terminal
+            return true; // before JDK 22, a console exists only on a terminal
         } catch (ReflectiveOperationException e) {
             return false;
         }

@@ -2,7 +2,7 @@ package io.stave.cli.terminal;
 
 import java.util.HexFormat;
 
-/** Text as it can be shown in columns: padded, shortened, and without what would control the terminal. */
+/** Pads, shortens and sanitizes text for terminal output. */
 public final class Text {
 
     private Text() {}
@@ -18,8 +18,8 @@ public final class Text {
     }
 
     /**
-     * Shows what comes from outside, such as the name of a file: what a terminal would obey, or what would turn the
-     * direction of writing, stands there as a number instead.
+     * Sanitizes untrusted text, such as a file name, by escaping control and formatting characters, including
+     * bidirectional overrides.
      */
     public static String safe(String text) {
         StringBuilder safe = new StringBuilder(text.length());
@@ -40,7 +40,7 @@ public final class Text {
         return safe.toString();
     }
 
-    /** Takes so much out of the middle that the rest fits into a width: both ends of a path tell something. */
+    /** Shortens text to a width by eliding its middle, since both ends of a path are informative. */
     public static String shorten(String text, int width, Style style) {
         String gap = style.ellipsis();
         if (text.length() <= width || width <= gap.length()) {
@@ -49,7 +49,7 @@ public final class Text {
         int kept = width - gap.length();
         int head = kept / 2;
         int tail = text.length() - (kept - head);
-        // Half of a pair would be no character at all.
+        // Do not split a surrogate pair.
         if (Character.isHighSurrogate(text.charAt(Math.max(0, head - 1)))) {
             head--;
         }

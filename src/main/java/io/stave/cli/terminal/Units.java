@@ -3,7 +3,7 @@ package io.stave.cli.terminal;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Numbers for people: bytes, durations, rates and counts with their units, the same in every locale. */
+/** Formats sizes, durations, rates and counts for display, independently of the locale. */
 public final class Units {
 
     private static final long STEP = 1024;
@@ -20,7 +20,7 @@ public final class Units {
         }
         double value = count;
         int prefix = -1;
-        // What would round to 1024.0 belongs to the next unit.
+        // A value that would round to 1024.0 moves to the next unit.
         while (value >= STEP - 0.05 && prefix + 1 < PREFIXES.length()) {
             value /= STEP;
             prefix++;
@@ -45,30 +45,30 @@ public final class Units {
         return String.format(Locale.ROOT, "%d min %02d s", whole / 60, whole % 60);
     }
 
-    /** Bytes a second. */
+    /** Formats a throughput in bytes per second. */
     public static String rate(long bytes, Duration duration) {
         return bytes(Math.round(bytes / Math.max(duration.toNanos() / NANOS_PER_SECOND, 1e-9))) + "/s";
     }
 
-    /** A count with its thousands set apart: {@code 1,234,567}. */
+    /** A count with thousands separators: {@code 1,234,567}. */
     public static String count(long count) {
         return String.format(Locale.ROOT, "%,d", count);
     }
 
-    /** A count and what is counted: {@code 1 file}, {@code 1,234 files}. */
+    /** A count with a pluralized noun: {@code 1 file}, {@code 1,234 files}. */
     public static String counted(long count, String noun) {
         return count(count) + " " + noun + (count == 1 ? "" : "s");
     }
 
-    /** A share as whole percent; only nothing is 0 % and only everything is 100 %. */
+    /** Formats a whole percentage. Never rounds to 0 or 100 unless the value is exactly that. */
     public static String percent(long part, long whole) {
         if (whole <= 0) {
-            return "0 %";
+            return "0%";
         }
         long rounded = Math.round(100.0 * part / whole);
         if (part > 0 && rounded == 0) {
-            return "<1 %";
+            return "<1%";
         }
-        return (part < whole ? Math.min(rounded, 99) : 100) + " %";
+        return (part < whole ? Math.min(rounded, 99) : 100) + "%";
     }
 }

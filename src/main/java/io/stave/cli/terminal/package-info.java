@@ -1,6 +1,6 @@
 /**
- * How the command line looks: colours, bars, units, text that is safe to show, progress. Of stores it knows only how
- * their failures are called.
+ * Terminal output: colours, bars, tables, units, sanitized text and progress. Depends on the store only for its
+ * exception types.
  */
 @NullMarked
 package io.stave.cli.terminal;

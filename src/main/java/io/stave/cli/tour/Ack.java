@@ -7,39 +7,38 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a writer reports: something the store has acknowledged. From the child one line of text each, which a complaint
- * of the JVM on the same stream cannot be mistaken for, nor a line that a kill has torn.
+ * A writer's report that the store has acknowledged a write. The child process sends one line per report, in a format
+ * that cannot be confused with JVM warnings on the same stream or with a line truncated by the kill.
  *
- * @param kind what was done
- * @param file to which file, as an index of the plan
- * @param version what the store gave to the write, or 0 if there was none
+ * @param kind the operation
+ * @param file the file's index in the plan
+ * @param version the version assigned by the store, or 0 if nothing was written
  * @param checksum of the value that was put, or 0
  */
 record Ack(Kind kind, int file, long version, int checksum) {
 
-    /** What can be reported. */
     enum Kind {
         /** The store is open. */
         READY,
         /** The file was put for the first time. */
         PUT,
-        /** The draft was overwritten with what is on disk. */
+        /** The draft was overwritten with the file's real contents. */
         OVERWRITE,
         /** The file was deleted from the store. */
         DELETE,
-        /** The file on disk cannot be read any more: nothing was done. */
+        /** The source file is no longer readable, so nothing was written. */
         SKIP
     }
 
     private static final Pattern LINE =
             Pattern.compile("stave-tour (READY|PUT|OVERWRITE|DELETE|SKIP) (\\d{1,9}) (\\d{1,18}) (-?\\d{1,10});");
 
-    /** The line, without its end. */
+    /** Formats the report, without a line terminator. */
     String line() {
         return "stave-tour " + kind + " " + file + " " + version + " " + checksum + ";";
     }
 
-    /** Reads the next report, or null when there are no more. Lines that are something else are passed over. */
+    /** Reads the next report, skipping other lines. Returns null at the end of the stream. */
     static @Nullable Ack read(BufferedReader source) throws IOException {
         for (String line = source.readLine(); line != null; line = source.readLine()) {
             Matcher found = LINE.matcher(line);

@@ -4,8 +4,8 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the store owes us: for each file the last write that was acknowledged. Lives in the parent, outside of the store
- * and of the process that is killed. Of one thread.
+ * Tracks the last acknowledged write of each file, which the store must not lose. Kept in the parent process, so it
+ * survives the kill. Not thread-safe.
  */
 final class AckLog {
 
@@ -19,12 +19,11 @@ final class AckLog {
         last = new Ack[files];
     }
 
-    /** Notes that a writer may be about to change a file: until it reports, nobody knows. */
-    void mayBegin(int file) {
+    /** Marks a file as in flight: its state is unknown until the writer reports back. */
+    void markInFlight(int file) {
         inFlight.set(file);
     }
 
-    /** Notes what was acknowledged. */
     void record(Ack ack) {
         inFlight.clear(ack.file());
         if (ack.kind() == Ack.Kind.SKIP) {
@@ -45,12 +44,12 @@ final class AckLog {
         return last[file];
     }
 
-    /** Whether a change of a file may or may not have happened. */
+    /** Returns whether the outcome of a write to this file is unknown. */
     boolean inFlight(int file) {
         return inFlight.get(file);
     }
 
-    /** Whether the change of a file was acknowledged, or has become impossible. */
+    /** Returns whether the file's overwrite or delete was acknowledged or skipped. */
     boolean changed(int file) {
         Ack ack = last[file];
         return skipped.get(file) || (ack != null && ack.kind() != Ack.Kind.PUT);

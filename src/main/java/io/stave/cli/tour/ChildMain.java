@@ -11,23 +11,23 @@ import java.io.DataInputStream;
 import java.nio.file.Path;
 
 /**
- * The process that writes and is killed. It makes the writes that it reads from standard input, and reports on standard
- * output what the store has acknowledged. It never closes the store, and never outlives its parent: the end of standard
- * input ends it.
+ * Entry point of the child process that writes until it is killed. It reads writes from standard input and reports
+ * acknowledgements on standard output. It never closes the store. It exits when standard input closes, so it cannot
+ * outlive its parent.
  */
 final class ChildMain {
 
-    /** How many threads write at a time, and share forces. */
+    /** Number of concurrent writer threads, which share fsyncs through group commit. */
     static final int WRITERS = 4;
 
     private ChildMain() {}
 
     /**
-     * Writes until it is killed.
+     * Writes until killed.
      *
-     * @param arguments the directory of the store, and the length of its segments
+     * @param arguments the store directory and the segment length
      */
-    @SuppressWarnings("MustBeClosedChecker") // it is killed with the store open: that is the point
+    @SuppressWarnings("MustBeClosedChecker") // deliberately killed with the store open
     public static void main(String[] arguments) {
         try {
             Options options = Options.defaults()
@@ -48,9 +48,9 @@ final class ChildMain {
     private static void write(Stave store, DataInputStream orders) {
         try {
             while (true) {
-                Write write;
+                TourWrite write;
                 synchronized (orders) {
-                    write = Write.readFrom(orders);
+                    write = TourWrite.readFrom(orders);
                 }
                 report(write.applyTo(store));
             }

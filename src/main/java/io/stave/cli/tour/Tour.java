@@ -9,7 +9,7 @@ import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.HintFile;
 import java.io.IOException;
@@ -20,72 +20,72 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The story: a child writes and is killed; the store is recovered and compared with the disk; the changes are
- * completed; the store is merged, then reopened as it was closed, from its hints, and once more without them. It is
- * compared after every step.
+ * Runs the crash-recovery demo. A child process writes and is killed. The store is then recovered, the remaining
+ * changes are applied, and it is merged. Finally it is reopened three times: from the saved keydir, from hints, and
+ * without hints. Its contents are checked after every step.
  */
 final class Tour {
 
-    /** How a store is opened. */
+    /** Opens the store; replaceable in tests. */
     interface Opener {
         /** Opens or creates the store in a directory. */
         Stave open(Path directory, Options options);
     }
 
     /**
-     * One opening of the store.
+     * One open of the store.
      *
-     * @param moment when it was, in words
-     * @param report what the store has to say about it
+     * @param moment a label for the stage of the tour
+     * @param report the store's recovery report
      */
     record Opening(String moment, RecoveryReport report) {}
 
     /**
-     * What a tour has shown.
+     * The results of a tour.
      *
      * @param death how the child ended
-     * @param writes writes acknowledged in all, by the child and afterwards
-     * @param verdicts what the comparisons have shown, in order
-     * @param openings how the store was opened, in order
-     * @param before the store before the merge
-     * @param after the store after the merge
+     * @param writes the total number of acknowledged writes, by both processes
+     * @param verdicts the check results, in order
+     * @param openings the recovery reports, in order
+     * @param before statistics before the merge
+     * @param after statistics after the merge
      */
     record Result(
             TourInput input,
             TourPlan plan,
-            Child.Death death,
+            ChildWriter.KillResult death,
             int writes,
-            List<Check.Verdict> verdicts,
+            List<TourChecker.CheckResult> verdicts,
             List<Opening> openings,
             Stats before,
             MergeReport merge,
             Stats after) {
 
-        /** How many losses there are: a file that stays lost counts once. */
+        /** Returns the number of distinct files lost. */
         long lost() {
             return verdicts.stream()
                     .flatMap(verdict -> verdict.losses().stream())
-                    .map(Check.Loss::name)
+                    .map(TourChecker.Loss::name)
                     .distinct()
                     .count();
         }
     }
 
-    /** Drafts, overwritten files and the merge's copies are on disk at the same time; and a little for the rest. */
-    private static final int ROOM_FACTOR = 3;
+    /** Drafts, final values and merge output are all on disk at once. */
+    private static final int SPACE_FACTOR = 3;
 
-    private static final long ROOM_BESIDE = 64 << 20;
+    private static final long SPACE_MARGIN = 64 << 20;
 
     private final TourInput input;
     private final TourPlan plan;
     private final Opener opener;
-    private final Progress progress;
+    private final ProgressReporter progress;
     private final Workspace workspace;
     private final AckLog log;
-    private final List<Check.Verdict> verdicts = new ArrayList<>();
+    private final List<TourChecker.CheckResult> verdicts = new ArrayList<>();
     private final List<Opening> openings = new ArrayList<>();
 
-    private Tour(TourInput input, Opener opener, Progress progress, Workspace workspace) {
+    private Tour(TourInput input, Opener opener, ProgressReporter progress, Workspace workspace) {
         this.input = input;
         this.opener = opener;
         this.progress = progress;
@@ -95,21 +95,21 @@ final class Tour {
     }
 
     /**
-     * Makes the tour.
+     * Runs the tour.
      *
      * @param input at least one file
-     * @param parent directory in which the store is made, and removed again
-     * @param opener opens the store here; the child opens it on its own
-     * @param progress told what goes on; closed before the directory goes, after which this process may end any moment
+     * @param parent the directory in which to create the temporary store
+     * @param opener opens the store in this process; the child does not use it
+     * @param progress closed before the workspace is deleted, since the process may exit at any time after that
      */
-    static Result make(TourInput input, Path parent, Opener opener, Progress progress) throws IOException {
-        long needed = ROOM_FACTOR * input.bytes() + ROOM_BESIDE;
+    static Result execute(TourInput input, Path parent, Opener opener, ProgressReporter progress) throws IOException {
+        long needed = SPACE_FACTOR * input.bytes() + SPACE_MARGIN;
         long usable = Files.getFileStore(parent).getUsableSpace();
         if (usable < needed) {
             throw new CommandException(
                     ExitCode.FAILED,
-                    "the store of the tour may take " + Units.bytes(needed) + ", and " + parent + " has room for "
-                            + Units.bytes(usable) + ": choose another place with --temp, or a smaller folder");
+                    "the tour needs up to " + Units.bytes(needed) + ", but " + parent + " only has room for "
+                            + Units.bytes(usable) + ": choose another location with --temp, or a smaller folder");
         }
         try (Workspace workspace = Workspace.in(parent);
                 progress) {
@@ -118,7 +118,7 @@ final class Tour {
     }
 
     private Result run() throws IOException {
-        Child.Death death = Child.writeAndDie(workspace, plan, log, progress);
+        ChildWriter.KillResult death = ChildWriter.writeAndKill(workspace, plan, log, progress);
         Stats before;
         MergeReport merge;
         Stats after;
@@ -152,7 +152,7 @@ final class Tour {
             workspace.checkRunning();
             progress.at(done, total);
         };
-        // Merged by hand, so that what a merge does can be shown.
+        // Merge manually, so that the effect of a merge can be shown.
         Options options = Options.defaults()
                 .segmentLength(plan.segmentLength())
                 .mergePolicy(MergePolicy.manual())
@@ -164,22 +164,22 @@ final class Tour {
 
     private void check(String moment, Stave store) {
         progress.step("comparing with the disk: " + moment);
-        Check check = new Check(plan, log, store::getEntry, TourFile::read);
+        TourChecker check = new TourChecker(plan, log, store::getEntry, TourFile::read);
         verdicts.add(check.run(moment, store.stats().keys(), done -> {
             workspace.checkRunning();
             progress.at(done, plan.files().size());
         }));
     }
 
-    /** Makes the changes that the child did not come to, and once more those it may have made. */
+    /** Applies the changes that the child did not reach, and repeats those that were in flight. */
     private void complete(Stave store) {
-        progress.step("making the other changes");
+        progress.step("applying the remaining changes");
         int done = 0;
         for (int file : plan.changes()) {
             workspace.checkRunning();
             if (!log.changed(file)) {
                 Ack ack = plan.change(file).applyTo(store);
-                // Where the disk has nothing to put any more, what we know of the file stays as it is.
+                // If the source file is unreadable, keep its previous state in the log.
                 if (ack.kind() != Ack.Kind.SKIP) {
                     log.record(ack);
                 }

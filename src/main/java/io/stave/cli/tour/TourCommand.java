@@ -2,7 +2,7 @@ package io.stave.cli.tour;
 
 import io.stave.Stave;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,7 +17,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code stave tour}: what its command line means. */
+/** {@code stave tour}: parses the arguments, runs the tour and prints its summary. */
 @Command(
         name = "tour",
         header = "Kill a process while it writes, and show that no data is lost.",
@@ -58,7 +58,7 @@ public final class TourCommand implements Callable<Integer> {
     @Option(
             names = "--temp",
             paramLabel = "DIR",
-            description = "Where to make the temporary store. Default: the system's temporary directory.")
+            description = "Where to create the temporary store. Default: the system's temporary directory.")
     private @Nullable Path temp;
 
     @Option(
@@ -67,7 +67,6 @@ public final class TourCommand implements Callable<Integer> {
             description = "Show this help.")
     private boolean help;
 
-    /** Writes to a terminal. */
     public TourCommand(Terminal terminal) {
         this(terminal, Stave::open);
     }
@@ -81,20 +80,20 @@ public final class TourCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Path parent = existing(temp != null ? temp : Path.of(System.getProperty("java.io.tmpdir")));
         Tour.Result result;
-        try (Progress progress = new Progress(terminal)) {
-            result = Tour.make(input(progress), parent, opener, progress);
+        try (ProgressReporter progress = new ProgressReporter(terminal)) {
+            result = Tour.execute(input(progress), parent, opener, progress);
         }
-        Summary.of(result, terminal.outStyle()).forEach(terminal.out()::println);
+        TourSummary.of(result, terminal.outStyle()).forEach(terminal.out()::println);
         return result.lost() == 0 ? ExitCode.OK : ExitCode.FAILED;
     }
 
-    private TourInput input(Progress progress) throws IOException {
+    private TourInput input(ProgressReporter progress) throws IOException {
         Path folder = directory == null ? null : existing(directory);
         progress.step("looking for files");
         TourInput input = folder == null ? TourInput.standard() : TourInput.of(folder);
         if (input.files().isEmpty()) {
-            StringBuilder message = new StringBuilder(input.origin() + " holds no file that can go into a store");
-            Summary.leftOut(input, terminal.errStyle().withoutColour())
+            StringBuilder message = new StringBuilder(input.origin() + " contains no files that can be stored");
+            TourSummary.leftOut(input, terminal.errStyle().withoutColour())
                     .forEach(line -> message.append("\n  ").append(line));
             throw usage(message.toString());
         }
@@ -103,7 +102,7 @@ public final class TourCommand implements Callable<Integer> {
 
     private Path existing(Path path) {
         if (!Files.exists(path)) {
-            throw usage("there is no " + path);
+            throw usage(path + " does not exist");
         }
         if (!Files.isDirectory(path)) {
             throw usage(path + " is not a directory");
@@ -113,6 +112,6 @@ public final class TourCommand implements Callable<Integer> {
 
     private ParameterException usage(String message) {
         return new ParameterException(
-                Objects.requireNonNull(spec, "picocli sees to it").commandLine(), message);
+                Objects.requireNonNull(spec, "set by picocli").commandLine(), message);
     }
 }

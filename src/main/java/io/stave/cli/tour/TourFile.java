@@ -9,36 +9,35 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * A file that goes through the tour.
+ * A source file for the tour.
  *
- * @param name its path below the folder, with {@code /} on every system: the key
- * @param path where it is
- * @param length in bytes, when the folder was read
+ * @param name the key: the path relative to the folder, with {@code /} as separator on all platforms
+ * @param path the file's location
+ * @param length its size in bytes when the folder was scanned
  */
 record TourFile(String name, Path path, long length) {
 
-    /** The key it has in the store. */
     byte[] key() {
         return name.getBytes(StandardCharsets.UTF_8);
     }
 
     /**
-     * Reads the file as it is on disk.
+     * Reads the file's current contents.
      *
-     * @throws IOException if it cannot be read, or has grown beyond what a value can hold
+     * @throws IOException if it is unreadable or now exceeds the maximum value length
      */
     byte[] read() throws IOException {
         try (InputStream source = Files.newInputStream(path)) {
             byte[] bytes = source.readNBytes(Stave.MAX_VALUE_LENGTH + 1);
             if (bytes.length > Stave.MAX_VALUE_LENGTH) {
-                throw new IOException(name + " has grown beyond what a value can hold");
+                throw new IOException(name + " has grown beyond the maximum value length");
             }
             return bytes;
         }
     }
 
     /**
-     * Makes the first version of a file that is to be overwritten: every bit differs, and of an empty file the length.
+     * Returns the initial value for a file that will be overwritten: every bit inverted, or one byte for an empty file.
      */
     static byte[] draft(byte[] bytes) {
         byte[] draft = new byte[Math.max(1, bytes.length)];
@@ -48,7 +47,7 @@ record TourFile(String name, Path path, long length) {
         return draft;
     }
 
-    /** Sums up what was put, to be able to tell a wrong value from a file that has changed on disk since. */
+    /** Computes the checksum that distinguishes a corrupt value from a source file that has changed since. */
     static int checksum(byte[] bytes) {
         CRC32C crc = new CRC32C();
         crc.update(bytes);

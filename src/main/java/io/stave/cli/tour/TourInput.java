@@ -20,41 +20,41 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What goes into the store, and what cannot.
+ * The files to store, and those that had to be skipped.
  *
- * @param origin where it comes from, in words
- * @param files by name
- * @param leftOut those too long for a value first, then by name
+ * @param origin a description of their source
+ * @param files sorted by name
+ * @param leftOut the skipped files: oversized ones first, then by name
  */
-record TourInput(String origin, List<TourFile> files, List<LeftOut> leftOut) {
+record TourInput(String origin, List<TourFile> files, List<SkippedFile> leftOut) {
 
     /**
-     * A file that cannot be taken along.
+     * A file that cannot be stored.
      *
-     * @param name its path below the folder
-     * @param reason in a few words
-     * @param tooLong whether it is longer than a value can be
+     * @param name the path relative to the folder
+     * @param reason a short explanation
+     * @param tooLong whether it exceeds the maximum value length
      */
-    record LeftOut(String name, String reason, boolean tooLong) {}
+    record SkippedFile(String name, String reason, boolean tooLong) {}
 
-    /** Build products and history of the repository say nothing about it, and change while a build runs. */
-    static final Set<String> NOT_THE_REPOSITORY = Set.of(".git", "target");
+    /** Build output and Git history are not part of the sources, and change during a build. */
+    static final Set<String> EXCLUDED_DIRECTORIES = Set.of(".git", "target");
 
     TourInput {
         files = files.stream().sorted(Comparator.comparing(TourFile::name)).toList();
         leftOut = leftOut.stream()
-                .sorted(Comparator.comparing(LeftOut::tooLong).reversed().thenComparing(LeftOut::name))
+                .sorted(Comparator.comparing(SkippedFile::tooLong).reversed().thenComparing(SkippedFile::name))
                 .toList();
     }
 
-    /** Every file of a folder, however deep. */
+    /** Collects all files in a folder, recursively. */
     static TourInput of(Path directory) throws IOException {
         Scan scan = new Scan();
         scan.add("", directory, Set.of());
         return scan.result(directory.toString());
     }
 
-    /** What is there on every machine: the JDK that runs this, and the repository if this was built in one. */
+    /** Collects the default input: the running JDK and, when run from a checkout, the repository. */
     static TourInput standard() throws IOException {
         Scan scan = new Scan();
         Path java = Path.of(System.getProperty("java.home"));
@@ -67,13 +67,13 @@ record TourInput(String origin, List<TourFile> files, List<LeftOut> leftOut) {
         origins.add("the JDK's lib and conf");
         Path repository = repository(System.getProperty("java.class.path"));
         if (repository != null) {
-            scan.add("stave/", repository, NOT_THE_REPOSITORY);
+            scan.add("stave/", repository, EXCLUDED_DIRECTORIES);
             origins.add("this repository");
         }
         return scan.result(String.join(", ", origins));
     }
 
-    /** The repository in whose {@code target} the first thing on the class path lies, or null if it lies elsewhere. */
+    /** Returns the repository whose {@code target} directory contains the first class path entry, or null. */
     static @Nullable Path repository(String classPath) {
         String first = classPath.split(File.pathSeparator, 2)[0];
         Path target = Path.of(first).toAbsolutePath().normalize().getParent();
@@ -84,26 +84,26 @@ record TourInput(String origin, List<TourFile> files, List<LeftOut> leftOut) {
         return isRepository ? home : null;
     }
 
-    /** Bytes of all files that are taken along. */
+    /** Returns the total size of the files to store. */
     long bytes() {
         return files.stream().mapToLong(TourFile::length).sum();
     }
 
     /**
-     * Walks folders and sorts what it finds into files to take along and things to leave out. Links to files are
-     * followed; links to directories are not, for they lead in circles or out of the folder.
+     * Walks folders and classifies each file as usable or skipped. Follows links to files, but not links to
+     * directories, which can form cycles or leave the folder.
      */
     static final class Scan {
 
         private final List<TourFile> files = new ArrayList<>();
-        private final List<LeftOut> leftOut = new ArrayList<>();
+        private final List<SkippedFile> leftOut = new ArrayList<>();
 
         /**
          * Adds all files below a directory.
          *
-         * @param prefix what their names start with
+         * @param prefix prepended to their names
          * @param directory may itself be a link
-         * @param skipped names of directories that are passed over without a word
+         * @param skipped names of directories to skip silently
          */
         void add(String prefix, Path directory, Set<String> skipped) throws IOException {
             Path root = directory.toRealPath();
@@ -122,7 +122,7 @@ record TourInput(String origin, List<TourFile> files, List<LeftOut> leftOut) {
 
                 @Override
                 public FileVisitResult visitFileFailed(Path path, IOException failure) {
-                    leftOut.add(new LeftOut(name(prefix, root, path), reason(failure), false));
+                    leftOut.add(new SkippedFile(name(prefix, root, path), reason(failure), false));
                     return FileVisitResult.CONTINUE;
                 }
 
@@ -141,13 +141,13 @@ record TourInput(String origin, List<TourFile> files, List<LeftOut> leftOut) {
             TourFile file = new TourFile(name(prefix, root, path), path, own.size());
             String obstacle;
             try {
-                // A link tells nothing about what it leads to.
+                // For a link, the target's attributes are what matters.
                 BasicFileAttributes attributes =
                         own.isSymbolicLink() ? Files.readAttributes(path, BasicFileAttributes.class) : own;
                 file = new TourFile(file.name(), path, attributes.size());
                 obstacle = obstacle(file, attributes);
             } catch (NoSuchFileException e) {
-                obstacle = own.isSymbolicLink() ? "a link that leads nowhere" : "gone already";
+                obstacle = own.isSymbolicLink() ? "a dangling link" : "no longer exists";
             } catch (IOException e) {
                 obstacle = own.isSymbolicLink() ? "a link that cannot be followed" : reason(e);
             }
@@ -155,7 +155,7 @@ record TourInput(String origin, List<TourFile> files, List<LeftOut> leftOut) {
                 files.add(file);
             } else {
                 boolean tooLong = file.length() > Stave.MAX_VALUE_LENGTH;
-                leftOut.add(new LeftOut(file.name(), obstacle, tooLong));
+                leftOut.add(new SkippedFile(file.name(), obstacle, tooLong));
             }
         }
 
@@ -173,9 +173,9 @@ record TourInput(String origin, List<TourFile> files, List<LeftOut> leftOut) {
                 return "its name is too long for a key";
             }
             if (!namedInThisLocale(file.path())) {
-                return "its name is not of this locale";
+                return "its name is invalid in this locale";
             }
-            return Files.isReadable(file.path()) ? null : "may not be read";
+            return Files.isReadable(file.path()) ? null : "permission denied";
         }
 
         private static String overTheLimit(long length) {
@@ -185,7 +185,10 @@ record TourInput(String origin, List<TourFile> files, List<LeftOut> leftOut) {
                     : Units.bytes(length) + ", over the limit of " + limit;
         }
 
-        /** In a locale that lacks characters of a name, others stand for them, and do not lead back to the file. */
+        /**
+         * A name that the locale cannot represent is decoded with replacement characters, and no longer resolves to the
+         * file.
+         */
         private static boolean namedInThisLocale(Path path) {
             try {
                 return Path.of(path.toString()).equals(path);
@@ -203,7 +206,7 @@ record TourInput(String origin, List<TourFile> files, List<LeftOut> leftOut) {
 
         private static String reason(IOException failure) {
             if (failure instanceof AccessDeniedException) {
-                return "may not be read";
+                return "permission denied";
             }
             String reason = failure instanceof FileSystemException e ? e.getReason() : failure.getMessage();
             return reason == null ? failure.getClass().getSimpleName() : reason;

@@ -6,22 +6,22 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * What is to happen to each file, and in which order: always the same for the same files.
+ * A deterministic schedule of the writes to each file.
  *
- * @param segmentLength of the store, in bytes
- * @param files in the order in which they are put first
- * @param roles what happens to each of them afterwards
- * @param changes the files to be overwritten or deleted, as indexes, in this order
+ * @param segmentLength the store's segment length in bytes
+ * @param files in the order of their initial puts
+ * @param roles what happens to each file afterwards
+ * @param changes indexes of the files to overwrite or delete, in execution order
  */
 record TourPlan(long segmentLength, List<TourFile> files, List<Role> roles, List<Integer> changes) {
 
-    /** What happens to a file after it was put. */
+    /** What happens to a file after its initial put. */
     enum Role {
-        /** Nothing: it was put as it is on disk. */
+        /** Stored with its real contents and left unchanged. */
         KEEP,
-        /** It was put as a draft, and is put again as it is on disk. */
+        /** Stored as a draft, then overwritten with its real contents. */
         OVERWRITE,
-        /** It was put as it is on disk, and is deleted. */
+        /** Stored with its real contents, then deleted. */
         DELETE
     }
 
@@ -30,7 +30,7 @@ record TourPlan(long segmentLength, List<TourFile> files, List<Role> roles, List
 
     private static final long MIN_SEGMENT_LENGTH = 4 << 10;
     private static final long MAX_SEGMENT_LENGTH = 1 << 30;
-    private static final int FEWEST_SEGMENTS = 8;
+    private static final int MIN_SEGMENTS = 8;
 
     TourPlan {
         files = List.copyOf(files);
@@ -38,7 +38,7 @@ record TourPlan(long segmentLength, List<TourFile> files, List<Role> roles, List
         changes = List.copyOf(changes);
     }
 
-    /** Plans to overwrite half of the files and to delete a tenth, chosen blindly but always the same. */
+    /** Plans to overwrite half of the files and delete a tenth, chosen at random with a fixed seed. */
     static TourPlan of(TourInput input) {
         List<TourFile> files = input.files();
         int count = files.size();
@@ -59,26 +59,25 @@ record TourPlan(long segmentLength, List<TourFile> files, List<Role> roles, List
         return new TourPlan(segmentLength(input.bytes()), files, roles, changes);
     }
 
-    /** A power of two that gives about 8 to 16 segments, so that there is something to see and to merge. */
+    /** Returns a power of two that yields about 8 to 16 segments, enough to demonstrate a merge. */
     static long segmentLength(long inputBytes) {
         long written = inputBytes + inputBytes / 2;
-        long length = Long.highestOneBit(Math.max(1, written / FEWEST_SEGMENTS));
+        long length = Long.highestOneBit(Math.max(1, written / MIN_SEGMENTS));
         return Math.max(MIN_SEGMENT_LENGTH, Math.min(MAX_SEGMENT_LENGTH, length));
     }
 
-    /** How many files have a role. */
     int count(Role role) {
         return Collections.frequency(roles, role);
     }
 
-    /** The first write of a file: of one that is to be overwritten it puts a draft. */
-    Write put(int file) {
-        return new Write(Ack.Kind.PUT, file, files.get(file), roles.get(file) == Role.OVERWRITE);
+    /** Returns a file's initial put, which writes a draft if the file will be overwritten. */
+    TourWrite put(int file) {
+        return new TourWrite(Ack.Kind.PUT, file, files.get(file), roles.get(file) == Role.OVERWRITE);
     }
 
-    /** The write that changes a file for which the plan has a change. */
-    Write change(int file) {
+    /** Returns the planned overwrite or delete of a file. */
+    TourWrite change(int file) {
         Ack.Kind kind = roles.get(file) == Role.DELETE ? Ack.Kind.DELETE : Ack.Kind.OVERWRITE;
-        return new Write(kind, file, files.get(file), false);
+        return new TourWrite(kind, file, files.get(file), false);
     }
 }

@@ -12,14 +12,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What the tour must not leave behind: a temporary directory and a child process. Both are gone when it is closed, and
- * also when this process is interrupted or asked to end.
- */
+/** Owns the tour's temporary directory and child process, and cleans up both on close or JVM shutdown. */
 final class Workspace implements AutoCloseable {
 
-    private static final long CLOSE_SECONDS = 10;
-    private static final int ATTEMPTS = 5;
+    private static final long CLOSE_TIMEOUT_SECONDS = 10;
+    private static final int MAX_DELETE_ATTEMPTS = 5;
 
     private final Path directory;
     private final Thread hook = new Thread(this::abandon, "stave-tour-cleanup");
@@ -31,24 +28,23 @@ final class Workspace implements AutoCloseable {
         this.directory = directory;
     }
 
-    /** Makes a directory inside another one. */
+    /** Creates a workspace under {@code parent}. */
     static Workspace in(Path parent) throws IOException {
         Workspace workspace = new Workspace(Files.createTempDirectory(parent, "stave-tour-"));
         Runtime.getRuntime().addShutdownHook(workspace.hook);
         return workspace;
     }
 
-    /** Where the store is to be. */
     Path store() {
         return directory.resolve("store");
     }
 
-    /** Where the child complains. */
-    Path complaints() {
+    /** The file that receives the child's standard error. */
+    Path childStderr() {
         return directory.resolve("child.err");
     }
 
-    /** Answers for a process from now on. */
+    /** Takes responsibility for killing a process. */
     void adopt(ProcessHandle process) {
         child = process;
         if (abandoned) {
@@ -56,7 +52,7 @@ final class Workspace implements AutoCloseable {
         }
     }
 
-    /** To be called between any two things that take time: throws if this process is about to end. */
+    /** Throws if the JVM is shutting down. Call it between slow operations. */
     void checkRunning() {
         if (abandoned) {
             throw new CommandException(ExitCode.FAILED, "interrupted");
@@ -64,14 +60,14 @@ final class Workspace implements AutoCloseable {
     }
 
     /**
-     * Stops the child, makes the tour end, and waits a while for that, so that the store is closed before it is
+     * The shutdown hook: kills the child, aborts the tour, and waits briefly so that the store is closed before it is
      * deleted.
      */
     private void abandon() {
         abandoned = true;
         killChild();
         try {
-            if (!closed.await(CLOSE_SECONDS, TimeUnit.SECONDS)) {
+            if (!closed.await(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 delete();
             }
         } catch (InterruptedException e) {
@@ -87,7 +83,7 @@ final class Workspace implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException e) {
-            // It is running.
+            // The JVM is already shutting down.
         }
     }
 
@@ -98,15 +94,15 @@ final class Workspace implements AutoCloseable {
         }
     }
 
-    /** Whatever still writes there while we delete makes us start again. */
+    /** Deletes the directory, retrying if files are still being created in it. */
     private void delete() {
-        for (int i = 0; i < ATTEMPTS && Files.exists(directory); i++) {
+        for (int i = 0; i < MAX_DELETE_ATTEMPTS && Files.exists(directory); i++) {
             try (Stream<Path> files = Files.walk(directory)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                     Files.deleteIfExists(file);
                 }
             } catch (IOException | UncheckedIOException e) {
-                // Tried again, and then left to the system's own care for its temporary directory.
+                // Retry; after the last attempt, leave it to the system's temp directory cleanup.
             }
         }
     }

@@ -1,6 +1,6 @@
 /**
- * {@code stave tour}: takes a folder through a store that is killed, recovered, merged and reopened, and compares every
- * acknowledged file with the disk. {@link io.stave.cli.tour.Tour} is the story; the other classes are its parts.
+ * {@code stave tour}: a demo that loads a folder into a store, kills the writer, then recovers, merges and reopens the
+ * store and verifies every acknowledged write. Start with {@link io.stave.cli.tour.Tour}.
  */
 @NullMarked
 package io.stave.cli.tour;

@@ -5,45 +5,42 @@ import java.time.Instant;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the writer counted at one moment, and what happened since the moment before. */
+/** A snapshot of the writer's statistics, with rates relative to the previous snapshot. */
 final class Sample {
 
     private static final double NANOS_PER_SECOND = 1e9;
 
-    private final Map<String, Object> figures;
+    private final Map<String, Object> metrics;
     private final @Nullable Sample before;
 
     Sample(Map<String, Object> figures, @Nullable Sample before) {
-        this.figures = figures;
+        this.metrics = figures;
         this.before = before;
     }
 
-    /** All figures by name. */
-    Map<String, Object> figures() {
-        return figures;
+    Map<String, Object> metrics() {
+        return metrics;
     }
 
-    /** A figure; 0 if there is none of that name. */
+    /** Returns a metric, or 0 if it is absent. */
     long count(String name) {
-        return figures.get(name) instanceof Number number ? number.longValue() : 0;
+        return metrics.get(name) instanceof Number number ? number.longValue() : 0;
     }
 
-    /** A figure with a fraction. */
     double number(String name) {
-        return figures.get(name) instanceof Number number ? number.doubleValue() : 0;
+        return metrics.get(name) instanceof Number number ? number.doubleValue() : 0;
     }
 
-    /** Whether a figure is true. */
     boolean is(String name) {
-        return Boolean.TRUE.equals(figures.get(name));
+        return Boolean.TRUE.equals(metrics.get(name));
     }
 
-    /** When the figures were taken, as they say. */
+    /** Returns the timestamp recorded in the statistics. */
     String time() {
-        return String.valueOf(figures.get("time"));
+        return String.valueOf(metrics.get("time"));
     }
 
-    /** How old the figures are: a writer that was killed leaves them behind. */
+    /** Returns the age of the statistics. A killed writer leaves stale ones behind. */
     Duration age(Instant now) {
         try {
             return Duration.between(Instant.parse(time()), now);
@@ -52,7 +49,7 @@ final class Sample {
         }
     }
 
-    /** How many a second since the sample before; 0 if there is none, or the store was opened again since. */
+    /** Returns the rate per second since the previous sample, or 0 if there is none or the store has been reopened. */
     long rate(String name) {
         if (before == null) {
             return 0;

@@ -4,10 +4,10 @@ import io.stave.cli.common.CommandException;
 import io.stave.cli.common.Durations;
 import io.stave.cli.common.Json;
 import io.stave.cli.common.StoreCommand;
-import io.stave.cli.inspect.Owner;
-import io.stave.cli.inspect.StatsFigures;
+import io.stave.cli.inspect.FlatStats;
+import io.stave.cli.inspect.StoreOwner;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import java.io.IOException;
 import java.time.Duration;
@@ -19,22 +19,20 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code stave watch}: live figures of a store that another process has open. */
+/** {@code stave watch}: shows live statistics of a store that another process has open. */
 @Command(
         name = "watch",
         header = "Show live statistics of a store that another process has open.",
         description = {
             "",
-            "Shows the size of the store and the operations per second. On a terminal the figures are"
-                    + " updated in place; elsewhere each update is a line. Ends when the writer ends, or with"
-                    + " Ctrl-C.",
+            "Shows the size of the store and the operations per second. On a terminal the display is updated in place; otherwise each update is printed as a line. Runs until the writer exits or you press Ctrl-C.",
             ""
         },
         footer = {
             "",
             "Examples:",
             "  stave watch my-store",
-            "  stave watch --interval=10s my-store >> figures.txt",
+            "  stave watch --interval=10s my-store >> stats.txt",
             "  stave watch --json --count=2 my-store"
         })
 public final class WatchCommand extends StoreCommand {
@@ -42,29 +40,28 @@ public final class WatchCommand extends StoreCommand {
     @Option(names = "--interval", paramLabel = "TIME", description = "Time between updates. Default: 1s.")
     private String interval = "1s";
 
-    @Option(names = "--count", paramLabel = "COUNT", description = "End after this many updates.")
+    @Option(names = "--count", paramLabel = "COUNT", description = "Exit after this many updates.")
     private long count = Long.MAX_VALUE;
 
-    @Option(names = "--json", description = "Print all figures, one JSON object per line.")
+    @Option(names = "--json", description = "Print all statistics, one JSON object per line.")
     private boolean json;
 
-    /** All figures by name. */
+    /** The JSON output: all statistics by name. */
     public record Figures(Map<String, Object> figures) {}
 
-    /** Writes to a terminal. */
     public WatchCommand(Terminal terminal) {
         super(terminal);
     }
 
     @Override
-    protected int run(Progress progress) throws IOException {
+    protected int run(ProgressReporter progress) throws IOException {
         Duration pause = pause();
-        boolean inPlace = terminal.attended() && terminal.live() && !json;
+        boolean inPlace = terminal.interactive() && terminal.live() && !json;
         Sample sample = null;
         int shown = 0;
         for (long i = 0; i < count && !terminal.out().checkError(); i++) {
-            Map<String, Object> figures = StatsFigures.read(store());
-            if (figures == null || isLeftBehind(figures, sample)) {
+            Map<String, Object> figures = FlatStats.read(store());
+            if (figures == null || isStale(figures, sample)) {
                 return gone(sample);
             }
             sample = new Sample(figures, sample);
@@ -80,9 +77,9 @@ public final class WatchCommand extends StoreCommand {
         return ExitCode.OK;
     }
 
-    /** A writer that was killed leaves its last figures, which look like those of one that is idle. */
-    private boolean isLeftBehind(Map<String, Object> figures, @Nullable Sample before) throws IOException {
-        return before != null && figures.equals(before.figures()) && !Owner.isThere(store());
+    /** A killed writer leaves its last statistics behind, which look the same as an idle writer's. */
+    private boolean isStale(Map<String, Object> figures, @Nullable Sample before) throws IOException {
+        return before != null && figures.equals(before.metrics()) && !StoreOwner.hasWriter(store());
     }
 
     private Duration pause() {
@@ -101,15 +98,14 @@ public final class WatchCommand extends StoreCommand {
         throw new CommandException(
                 ExitCode.FAILED,
                 "no process has " + store()
-                        + " open for writing: there is no file STATS. 'stave info' looks into a store"
-                        + " that is closed");
+                        + " open for writing: there is no STATS file. Use 'stave info' to inspect a closed store");
     }
 
     private int show(Sample sample, int shown) {
         List<String> lines = WatchScreen.lines(sample, store().toString(), Instant.now(), terminal.outStyle());
         StringBuilder text = new StringBuilder(shown == 0 ? "" : "\u001b[" + shown + "A");
         lines.forEach(line -> text.append("\u001b[2K").append(line).append('\n'));
-        // Without wrapping: a line that takes two would have each screen begin lower than the one before.
+        // Disable line wrapping, or each redraw would start lower than the previous one.
         terminal.out().print("\u001b[?7l" + text + "\u001b[?7h");
         terminal.out().flush();
         return lines.size();
@@ -117,16 +113,16 @@ public final class WatchCommand extends StoreCommand {
 
     private void print(Sample sample, boolean first) {
         if (json) {
-            terminal.out().println(Json.line(new Figures(sample.figures())));
+            terminal.out().println(Json.line(new Figures(sample.metrics())));
             return;
         }
         if (first) {
-            terminal.out().println(WatchScreen.head());
+            terminal.out().println(WatchScreen.header());
         }
         terminal.out().println(WatchScreen.line(sample));
     }
 
-    /** False if the thread was interrupted. */
+    /** Returns false if interrupted. */
     private static boolean sleep(Duration pause) {
         try {
             TimeUnit.MILLISECONDS.sleep(pause.toMillis());

@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The figures of a live store, as a screen that is replaced, or as a line. */
+/** Formats a sample as a full screen or as a single line. */
 final class WatchScreen {
 
-    private static final int BAR = 50;
-    private static final int NAME = 12;
+    private static final int BAR_WIDTH = 50;
+    private static final int LABEL_WIDTH = 12;
 
-    /** Figures that are older come from a writer that is idle, or was killed. */
-    private static final Duration STALE = Duration.ofSeconds(5);
+    /** Older statistics mean that the writer is idle or was killed. */
+    private static final Duration STALE_AFTER = Duration.ofSeconds(5);
 
     private WatchScreen() {}
 
@@ -27,16 +27,14 @@ final class WatchScreen {
         long live = now.count("space.liveBytes");
         long garbage = now.count("space.deadBytes") + now.count("space.tombstoneBytes");
         Map<String, String> topics = new LinkedHashMap<>();
-        topics.put("bytes", Bars.parts(live, garbage, Math.max(1, live + garbage), BAR, style));
+        topics.put("bytes", Bars.parts(live, garbage, Math.max(1, live + garbage), BAR_WIDTH, style));
         topics.put(
                 "",
                 Units.bytes(live) + " live, " + Units.bytes(garbage) + " garbage, " + bytes(now, "space.pinnedBytes")
                         + " in use by readers");
         long blobs = now.count("blobs.count");
         if (blobs > 0) {
-            topics.put(
-                    "blobs",
-                    Units.counted(blobs, "value") + " of " + bytes(now, "blobs.bytes") + " in files of their own");
+            topics.put("blobs", Units.counted(blobs, "value") + " of " + bytes(now, "blobs.bytes") + " in blob files");
         }
         topics.put(
                 "keys",
@@ -58,7 +56,7 @@ final class WatchScreen {
         String delay = "backPressure.delayNanos";
         topics.put(
                 "write delay",
-                now.count(delay) > 0 ? style.bad(nanos(now, delay)) + " a group, until merges catch up" : "none");
+                now.count(delay) > 0 ? style.bad(nanos(now, delay)) + " per group, until merges catch up" : "none");
         topics.put(
                 "snapshots",
                 now.count("snapshots.open") + " open, " + bytes(now, "snapshots.undoBytes")
@@ -66,13 +64,13 @@ final class WatchScreen {
         topics.put(
                 "keydir",
                 bytes(now, "keydir.bytes")
-                        + String.format(Locale.ROOT, " of memory, %.0f %% full", 100 * now.number("keydir.load")));
+                        + String.format(Locale.ROOT, " of memory, %.0f%% full", 100 * now.number("keydir.load")));
 
         List<String> lines = new ArrayList<>();
         Duration age = now.age(time);
-        String unchanged = age.compareTo(STALE) > 0 ? "  unchanged for " + age.toSeconds() + " s" : "";
+        String unchanged = age.compareTo(STALE_AFTER) > 0 ? "  unchanged for " + age.toSeconds() + " s" : "";
         lines.add(style.bold(Text.safe(store)) + "  " + style.dim(Text.safe(now.time()) + unchanged));
-        topics.forEach((name, what) -> lines.add("  " + style.dim(Text.left(name, NAME)) + what));
+        topics.forEach((name, what) -> lines.add("  " + style.dim(Text.left(name, LABEL_WIDTH)) + what));
         return lines;
     }
 
@@ -92,7 +90,7 @@ final class WatchScreen {
         return Units.duration(Duration.ofNanos(sample.count(name)));
     }
 
-    static String head() {
+    static String header() {
         return "time                                  keys        live     garbage    puts/s    gets/s   syncs/s"
                 + "  merges";
     }

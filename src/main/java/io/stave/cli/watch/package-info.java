@@ -1,4 +1,4 @@
-/** The command that looks on while another process has a store open. */
+/** The {@code stave watch} command, which monitors a store that another process has open. */
 @NullMarked
 package io.stave.cli.watch;
 

@@ -8,8 +8,8 @@ import java.util.List;
 /**
  * The files that make up a store at one point in time.
  *
- * @param segments the segments with records, sealed
- * @param blobs the blobs that live records refer to, each once
+ * @param segments the non-empty segments, all sealed
+ * @param blobs the distinct blobs that live records refer to
  */
 record CheckpointContent(List<ListedSegment> segments, List<BlobReference> blobs) {
 
@@ -18,7 +18,7 @@ record CheckpointContent(List<ListedSegment> segments, List<BlobReference> blobs
                 List.copyOf(segments), blobs.stream().distinct().toList());
     }
 
-    /** Their bytes, hints not counted. */
+    /** The total size of the files, excluding hints. */
     long bytes() {
         return segments.stream().mapToLong(ListedSegment::length).sum()
                 + blobs.stream().mapToLong(BlobReference::fileLength).sum();

@@ -29,12 +29,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory that becomes a checkpoint: a store with an identity of its own, whose segments another store has
- * written.
+ * The destination directory of a checkpoint. A checkpoint is a store with its own id whose segments were written by
+ * another store.
  *
- * <p>Installing its MANIFEST changes it in one step: a crash leaves the old checkpoint or the new one. The file
- * {@link StoreFiles#CHECKPOINT} marks it from the beginning, so that segments without a MANIFEST are not taken for a
- * store that has lost it. The first open for writing deletes that file: then it is a store, and nothing may replace it.
+ * <p>Installing the MANIFEST updates it atomically, so a crash leaves either the old checkpoint or the new one. The
+ * {@link StoreFiles#CHECKPOINT} marker is created first, so that segments without a MANIFEST are not mistaken for a
+ * store that has lost it. The first open for writing deletes the marker, which turns the directory into a store that
+ * can no longer be overwritten.
  */
 final class CheckpointTarget implements Closeable {
 
@@ -54,20 +55,20 @@ final class CheckpointTarget implements Closeable {
     /**
      * Locks a directory for a checkpoint of the store with this MANIFEST.
      *
-     * @throws io.stave.StoreLockedException if somebody has it open for writing
-     * @throws IllegalArgumentException if it has anything but an earlier checkpoint of that store
-     * @throws CorruptionException if it has files of a store and no MANIFEST, or one that does not verify
+     * @throws io.stave.StoreLockedException if it is open for writing
+     * @throws IllegalArgumentException if it holds anything other than an earlier checkpoint of that store
+     * @throws CorruptionException if it has store files but its MANIFEST is missing or corrupt
      */
     static CheckpointTarget open(StoreDirectory directory, Manifest source) throws IOException {
         StoreLock lock = StoreLock.acquire(directory);
         try {
             Manifest previous = previous(directory);
             if (previous != null) {
-                refuseUnlessCheckpointOf(source, previous, directory);
+                checkIsCheckpointOf(source, previous, directory);
             }
             return new CheckpointTarget(directory, lock, previous, false);
         } catch (Throwable e) {
-            giveBack(lock, e);
+            unlock(lock, e);
             throw e;
         }
     }
@@ -75,9 +76,9 @@ final class CheckpointTarget implements Closeable {
     /**
      * Locks a directory for a new store.
      *
-     * @throws io.stave.StoreLockedException if somebody has it open for writing
-     * @throws IllegalArgumentException if it has a store
-     * @throws CorruptionException if it has files of a store and no MANIFEST
+     * @throws io.stave.StoreLockedException if it is open for writing
+     * @throws IllegalArgumentException if it already holds a store
+     * @throws CorruptionException if it has store files but no MANIFEST
      */
     static CheckpointTarget openEmpty(StoreDirectory directory) throws IOException {
         StoreLock lock = StoreLock.acquire(directory);
@@ -87,12 +88,12 @@ final class CheckpointTarget implements Closeable {
             }
             return new CheckpointTarget(directory, lock, null, true);
         } catch (Throwable e) {
-            giveBack(lock, e);
+            unlock(lock, e);
             throw e;
         }
     }
 
-    private static void giveBack(StoreLock lock, Throwable cause) {
+    private static void unlock(StoreLock lock, Throwable cause) {
         try {
             lock.close();
         } catch (IOException e) {
@@ -105,13 +106,13 @@ final class CheckpointTarget implements Closeable {
             return ManifestFile.read(directory);
         } catch (NoSuchFileException e) {
             if (!directory.exists(StoreFiles.CHECKPOINT)) {
-                StoreFiles.refuseOrphans(directory);
+                StoreFiles.checkNoDataFiles(directory);
             }
             return null;
         }
     }
 
-    private static void refuseUnlessCheckpointOf(Manifest source, Manifest previous, StoreDirectory directory)
+    private static void checkIsCheckpointOf(Manifest source, Manifest previous, StoreDirectory directory)
             throws IOException {
         if (previous.origins().isEmpty() || !previous.origins().get(0).equals(source.storeId())) {
             throw new IllegalArgumentException(directory.path() + " holds another store, or a checkpoint of one");
@@ -123,19 +124,19 @@ final class CheckpointTarget implements Closeable {
     }
 
     /**
-     * Makes the directory a checkpoint of these files; returns what that took.
+     * Makes the directory a checkpoint of these files, and reports the work done.
      *
-     * @param source what the store's MANIFEST said at that moment or later
-     * @param version the largest sequence of that moment
-     * @param started when the call began, by {@link System#nanoTime()}
-     * @throws IllegalArgumentException if the present checkpoint has another segment of the same id: then the files of
-     *     the store were put back to an earlier state, and it has gone another way since
-     * @throws CorruptionException if a segment does not verify
+     * @param source the store's MANIFEST at or after the checkpoint's point in time
+     * @param version the highest sequence at that point
+     * @param started the {@link System#nanoTime()} at which the call began
+     * @throws IllegalArgumentException if the existing checkpoint has a different segment with the same id, which means
+     *     that the store was rolled back and has diverged
+     * @throws CorruptionException if a segment fails verification
      */
     CheckpointReport fill(CheckpointContent content, Manifest source, long version, FileCopier copier, long started)
             throws IOException {
         List<ListedSegment> segments = content.segments();
-        segments.forEach(this::refuseOther);
+        segments.forEach(this::checkSameSegment);
         deleteAllBut(previous == null ? List.of() : previous.segments());
         if (!directory.exists(StoreFiles.CHECKPOINT)) {
             directory.create(StoreFiles.CHECKPOINT).close();
@@ -147,23 +148,23 @@ final class CheckpointTarget implements Closeable {
                 if (isKept(segment) && copier.mayKeep(SegmentNames.segment(segment.id()))) {
                     kept++;
                 } else {
-                    copier.bring(segment);
+                    copier.transfer(segment);
                 }
             }
             for (BlobReference blob : content.blobs()) {
                 if (isKept(blob) && copier.mayKeep(blob.file())) {
                     kept++;
                 } else {
-                    copier.bring(blob);
+                    copier.transfer(blob);
                 }
             }
             directory.forceNames();
             ManifestFile.install(directory, next(source, segments));
-            tidy(content);
+            deleteObsolete(content);
             return copier.report(
                     directory.path(), version, content, kept, Duration.ofNanos(System.nanoTime() - started));
         } catch (ForceFailedException e) {
-            // Either MANIFEST may be in place, so the files of both must stay.
+            // Either MANIFEST may be installed, so keep the files of both.
             throw e;
         } catch (IOException | RuntimeException e) {
             discard(e);
@@ -171,13 +172,14 @@ final class CheckpointTarget implements Closeable {
         }
     }
 
-    private void refuseOther(ListedSegment segment) {
+    private void checkSameSegment(ListedSegment segment) {
         ListedSegment there = known(segment.id()).orElse(segment);
         if (!there.storeId().equals(segment.storeId())
                 || there.length() != segment.length()
                 || there.digest() != segment.digest()) {
-            throw new IllegalArgumentException(directory.path() + " holds a checkpoint with another "
-                    + SegmentNames.segment(segment.id()) + ": the store was put back to an earlier state since");
+            throw new IllegalArgumentException(
+                    directory.path() + " holds a checkpoint with another " + SegmentNames.segment(segment.id())
+                            + ": the store has since been rolled back to an earlier state");
         }
     }
 
@@ -185,7 +187,7 @@ final class CheckpointTarget implements Closeable {
         return previous == null ? Optional.empty() : previous.segment(id);
     }
 
-    /** Whether the segment is there already. If it is listed and its file is wrong, it is copied again. */
+    /** Whether the segment is already present. A listed segment with a bad file is copied again. */
     private boolean isKept(ListedSegment segment) throws IOException {
         if (known(segment.id()).isEmpty()) {
             return false;
@@ -200,8 +202,8 @@ final class CheckpointTarget implements Closeable {
     }
 
     /**
-     * Whether the blob is there already. Its file gets its name only when it is complete and verified, so to compare
-     * its table is enough.
+     * Whether the blob is already present. A blob gets its final name only once it is complete and verified, so
+     * checking its chunk table is enough.
      */
     private boolean isKept(BlobReference blob) throws IOException {
         try {
@@ -216,8 +218,8 @@ final class CheckpointTarget implements Closeable {
     }
 
     /**
-     * The first origin is the store of this checkpoint. Origins of the previous checkpoint stay, because a crash may
-     * leave its files here.
+     * The first origin is the source store. The previous checkpoint's origins are kept, because a crash may leave its
+     * files here.
      */
     private Manifest next(Manifest source, List<ListedSegment> segments) {
         Stream<StoreId> before = previous == null ? Stream.of() : previous.origins().stream();
@@ -232,7 +234,7 @@ final class CheckpointTarget implements Closeable {
                 segments);
     }
 
-    /** Deletes all files of a store except those of these segments. */
+    /** Deletes all store files except those of these segments. */
     private void deleteAllBut(List<ListedSegment> segments) throws IOException {
         Set<String> listed = new HashSet<>();
         listed.add(StoreFiles.CHECKPOINT);
@@ -248,7 +250,7 @@ final class CheckpointTarget implements Closeable {
         directory.forceNames();
     }
 
-    /** Deletes the blobs that only the previous checkpoint needed, or one that was never completed. */
+    /** Deletes the blobs that only a previous or unfinished checkpoint needed. */
     private void deleteBlobsBut(List<BlobReference> blobs) throws IOException {
         Set<String> needed = blobs.stream().map(BlobReference::file).collect(Collectors.toSet());
         for (String name : directory.list()) {
@@ -263,8 +265,8 @@ final class CheckpointTarget implements Closeable {
         boolean hint = directory.delete(HintFile.name(id));
     }
 
-    /** Deletes what the new MANIFEST does not list. If that fails, the next checkpoint or the next open does it. */
-    private void tidy(CheckpointContent content) {
+    /** Deletes files that the new MANIFEST does not list. On failure, the next checkpoint or open does it. */
+    private void deleteObsolete(CheckpointContent content) {
         try {
             deleteAllBut(content.segments());
             deleteBlobsBut(content.blobs());
@@ -273,16 +275,16 @@ final class CheckpointTarget implements Closeable {
                 directory.forceNames();
             }
         } catch (IOException e) {
-            new StoreLog(directory.path()).debug("files of an older checkpoint are left", e);
+            new StoreLog(directory.path()).debug("could not delete the files of an older checkpoint", e);
         }
     }
 
-    /** Deletes what was copied for a checkpoint that failed. If that fails too, the next checkpoint does it. */
+    /** Deletes the partial output of a failed checkpoint. On failure, the next checkpoint does it. */
     private void discard(Exception cause) {
         try {
             deleteAllBut(previous == null ? List.of() : previous.segments());
             if (previous == null) {
-                // Without them there is nothing of a store, and the next checkpoint may start again.
+                // Leave no store files behind, so that the next checkpoint can start afresh.
                 deleteBlobsBut(List.of());
                 boolean unused = directory.delete(StoreFiles.CHECKPOINT);
             }
@@ -291,7 +293,7 @@ final class CheckpointTarget implements Closeable {
         }
     }
 
-    /** Releases the lock. The directory stays open, it belongs to the caller. */
+    /** Releases the lock. The directory belongs to the caller and stays open. */
     @Override
     public void close() throws IOException {
         lock.close();

@@ -26,12 +26,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes checkpoints of the open store.
+ * Takes checkpoints of an open store.
  *
- * <p><b>The point in time</b> is one at which the leader of the write path has forced everything, has rolled, and
- * publishes nothing. So every segment has only earlier records, in complete batches, and nothing will be appended to
- * it. The files are pinned from then on, whatever merges do, and sealed in the background as after any roll. Writers
- * only wait for a force and a roll.
+ * <p>The write leader captures the point in time between two groups, after fsyncing and rolling the log. Every segment
+ * then contains only earlier records, in complete batches, and will not be appended to. The files are pinned against
+ * merges and sealed in the background as after any roll, so writers wait only for one fsync and one roll.
  */
 public final class Checkpoints {
 
@@ -70,11 +69,11 @@ public final class Checkpoints {
     }
 
     /**
-     * Makes {@code target} a checkpoint of the present; the caller closes it.
+     * Writes a checkpoint of the current state to {@code target}, which the caller must close.
      *
-     * @param link whether it may share files with the store
-     * @throws StoreClosedException if the store is closed meanwhile
-     * @throws StoreFailedException if the store has stopped, or stops because of the force
+     * @param link whether files may be hard-linked
+     * @throws StoreClosedException if the store is closed concurrently
+     * @throws StoreFailedException if the store has stopped, or stops because the fsync fails
      */
     public CheckpointReport take(StoreDirectory target, boolean link) {
         long started = System.nanoTime();
@@ -97,8 +96,7 @@ public final class Checkpoints {
     }
 
     /**
-     * The pinned segments, and the blobs that are referred to. Blobs are kept too, even if their last reference is
-     * replaced later.
+     * The pinned segments and the referenced blobs. The pin also keeps blobs whose last reference is replaced later.
      */
     private record Captured(FilePin files, Collection<BlobReference> blobs) {}
 
@@ -139,7 +137,7 @@ public final class Checkpoints {
         List<ListedSegment> listed = new ArrayList<>();
         for (Segment segment : pin.segments()) {
             if (segment.state() != Segment.State.SEALED) {
-                throw new IllegalStateException(segment.name() + " was rolled away from and is not sealed");
+                throw new IllegalStateException(segment.name() + " is not sealed after the roll");
             }
             listed.add(ListedSegment.sealed(
                     segment.storeId(),
@@ -158,7 +156,7 @@ public final class Checkpoints {
         }
     }
 
-    /** Refuses new checkpoints, and returns when a running one has ended, which it does soon. */
+    /** Rejects new checkpoints, cancels a running one, and waits for it to end. */
     public void close() {
         closed = true;
         oneAtATime.lock();

@@ -20,9 +20,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/**
- * Links or copies sealed segments with their hints, and blobs, from one directory to another, and verifies the result.
- */
+/** Links or copies sealed segments, hints and blobs between directories, and verifies the result. */
 final class FileCopier {
 
     private static final int PIECE = 1 << 20;
@@ -39,10 +37,10 @@ final class FileCopier {
     private long bytesCopied;
 
     /**
-     * Creates one for a single use.
+     * Creates a single-use copier.
      *
-     * @param link whether the two directories may share files
-     * @param checkCancelled called often, at each record too; throws to end the work
+     * @param link whether files may be hard-linked
+     * @param checkCancelled called frequently, including once per record; throws to cancel
      */
     FileCopier(StoreDirectory source, StoreDirectory target, boolean link, Runnable checkCancelled) {
         this.source = source;
@@ -52,11 +50,11 @@ final class FileCopier {
     }
 
     /**
-     * Links or copies a segment, and its hint if that can be used. The names are not forced.
+     * Links or copies a segment, and its hint if usable. Does not fsync the directory.
      *
-     * @throws CorruptionException if it does not verify
+     * @throws CorruptionException if the segment fails verification
      */
-    void bring(ListedSegment segment) throws IOException {
+    void transfer(ListedSegment segment) throws IOException {
         checkCancelled.run();
         String name = SegmentNames.segment(segment.id());
         if (link && target.link(source, name)) {
@@ -69,11 +67,11 @@ final class FileCopier {
         try (ReadableFile file = target.open(name)) {
             SealedFiles.scan(file, segment, record -> checkCancelled.run());
         }
-        bringHint(segment);
+        transferHint(segment);
     }
 
-    /** Leaves out a hint that is missing or wrong. */
-    private void bringHint(ListedSegment segment) throws IOException {
+    /** Skips a missing or invalid hint. */
+    private void transferHint(ListedSegment segment) throws IOException {
         String name = HintFile.name(segment.id());
         try {
             if (!(link && target.link(source, name))) {
@@ -92,17 +90,16 @@ final class FileCopier {
     }
 
     /**
-     * Whether a file that is there already need not be brought: not if it is the store's own, and the two are to share
-     * none.
+     * Whether an existing file may be kept. It may not if it is a hard link to the store's file and links are not
+     * allowed.
      */
     boolean mayKeep(String name) throws IOException {
         return link || !target.shares(source, name);
     }
 
     /**
-     * Copies and forces the first {@code most} bytes of a file, or all. The copy gets its name when it is complete, so
-     * that one that a crash has cut off is never taken for the file. It may replace a file that is shared with the
-     * store.
+     * Copies and fsyncs up to {@code most} bytes of a file. The copy is renamed into place when complete, so a partial
+     * copy left by a crash is never mistaken for the file. It may replace a hard link to the store's file.
      */
     private void copy(String name, long most) throws IOException {
         String temporary = name + TEMPORARY;
@@ -130,11 +127,11 @@ final class FileCopier {
     }
 
     /**
-     * Links or copies a blob. The names are not forced.
+     * Links or copies a blob. Does not fsync the directory.
      *
-     * @throws CorruptionException if it does not verify
+     * @throws CorruptionException if the blob fails verification
      */
-    void bring(BlobReference blob) throws IOException {
+    void transfer(BlobReference blob) throws IOException {
         checkCancelled.run();
         String name = blob.file();
         if (link && target.link(source, name)) {
@@ -147,13 +144,14 @@ final class FileCopier {
         try {
             verify(target, blob, checkCancelled);
         } catch (IOException | RuntimeException e) {
-            // Verified before it gets its name, because the next checkpoint does not verify its chunks again.
+            // Do not leave a bad blob under its final name, because the next checkpoint does not verify its chunks
+            // again.
             boolean unused = target.delete(name);
             throw e;
         }
     }
 
-    /** Reads and verifies a whole blob; {@code checkCancelled} is called for each chunk. */
+    /** Reads and verifies a whole blob, calling {@code checkCancelled} for each chunk. */
     static void verify(StoreDirectory directory, BlobReference blob, Runnable checkCancelled) throws IOException {
         try (BlobFile file = BlobFile.open(directory, blob)) {
             ByteBuffer chunk = ByteBuffer.allocate(blob.chunks() == 0 ? 0 : blob.chunkLength(0));
@@ -167,7 +165,6 @@ final class FileCopier {
         }
     }
 
-    /** What was done. */
     CheckpointReport report(Path directory, long version, CheckpointContent content, int kept, Duration duration) {
         return new CheckpointReport(
                 directory,

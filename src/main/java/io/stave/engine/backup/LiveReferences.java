@@ -13,17 +13,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the blobs that live records refer to, from the records of a store alone. It is shown all records twice, in any
- * order: first it notes those that refer to a blob, then it removes those of which there is a newer record. Takes
- * memory for each blob, not for each key.
+ * Finds the live blobs of a store from its records alone, without a keydir. It takes two passes over all records, in
+ * any order: the first collects blob references, and the second removes those that a newer record supersedes. Memory
+ * use is proportional to the number of blobs, not keys.
  */
 final class LiveReferences {
 
     private record Newest(long sequence, long expiry, BlobReference blob) {
 
         /**
-         * Whether the value has expired: then the store may have given up the blob, and the record is left until a
-         * merge.
+         * Whether the value has expired. If so, the store may have deleted the blob while its record awaits a merge.
          */
         boolean expired(long now) {
             return expiry != RecordFormat.NO_EXPIRY && now >= expiry;
@@ -32,8 +31,8 @@ final class LiveReferences {
 
     private final Map<ByteBuffer, Newest> byKey = new HashMap<>();
 
-    /** The first time. */
-    void note(RecordCursor record) {
+    /** First pass. */
+    void collect(RecordCursor record) {
         if (record.kind() == RecordFormat.BLOB) {
             BlobReference blob = BlobReference.decode(record.value(), "a record", record.offset());
             Newest found = new Newest(record.sequence(), record.expiry(), blob);
@@ -41,13 +40,13 @@ final class LiveReferences {
         }
     }
 
-    /** Whether there is none, so that nothing need be shown twice. */
+    /** Whether there are no blob references, so that the second pass can be skipped. */
     boolean isEmpty() {
         return byKey.isEmpty();
     }
 
-    /** The second time. */
-    void strike(RecordCursor record) {
+    /** Second pass. */
+    void removeSuperseded(RecordCursor record) {
         ByteBuffer key = ByteBuffer.wrap(record.key());
         Newest noted = byKey.get(key);
         if (noted != null && record.sequence() > noted.sequence) {
@@ -56,8 +55,8 @@ final class LiveReferences {
     }
 
     /**
-     * The blobs that are left; without those that are not in the directory, and whose values had expired by
-     * {@code now}, in epoch milliseconds.
+     * Returns the live blobs, omitting those that are missing from the directory and had expired by {@code now}, in
+     * epoch milliseconds.
      */
     Collection<BlobReference> list(StoreDirectory directory, long now) throws IOException {
         List<BlobReference> blobs = new ArrayList<>();

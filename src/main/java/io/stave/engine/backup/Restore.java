@@ -20,7 +20,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Collection;
 
-/** Makes a new store of a checkpoint: verifies all of it first, then copies it. */
+/** Creates a new store from a checkpoint, verifying all of it before copying anything. */
 public final class Restore {
 
     private Restore() {}
@@ -39,7 +39,7 @@ public final class Restore {
         }
     }
 
-    /** A checkpoint that is what it should be. */
+    /** A verified checkpoint. */
     record Verified(Manifest manifest, CheckpointContent content) {}
 
     /** Verifies the MANIFEST, every record of every segment, and every blob that a live record refers to. */
@@ -53,14 +53,14 @@ public final class Restore {
         for (ListedSegment segment : manifest.segments()) {
             String name = SegmentNames.segment(segment.id());
             if (!segment.isSealed()) {
-                throw new IllegalArgumentException(source.path() + " is a store that was not closed, for " + name
-                        + " is not sealed; open it, and take a checkpoint");
+                throw new IllegalArgumentException(source.path() + " is a store that was not closed: " + name
+                        + " is not sealed. Open it and take a checkpoint");
             }
         }
         LiveReferences references = new LiveReferences();
-        scan(source, manifest, references::note);
+        scan(source, manifest, references::collect);
         if (!references.isEmpty()) {
-            scan(source, manifest, references::strike);
+            scan(source, manifest, references::removeSuperseded);
         }
         Collection<BlobReference> blobs = references.list(source, System.currentTimeMillis());
         for (BlobReference blob : blobs) {
@@ -80,7 +80,7 @@ public final class Restore {
         }
     }
 
-    /** Copies what was verified, and verifies the copy. */
+    /** Copies a verified checkpoint and verifies the copy. */
     static CheckpointReport copy(StoreDirectory source, Verified verified, StoreDirectory target, long started)
             throws IOException {
         Manifest manifest = verified.manifest;

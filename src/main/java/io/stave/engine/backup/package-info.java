@@ -1,4 +1,4 @@
-/** Checkpoints: copies or links of all files of a store at one point in time, and restores of them (I5, I7). */
+/** Checkpoints, which link or copy all files of a store at one point in time, and restoring from them (I5, I7). */
 @NullMarked
 package io.stave.engine.backup;
 

@@ -8,7 +8,7 @@ import io.stave.engine.write.Write;
 import io.stave.engine.write.WriteQueue;
 import java.nio.ByteBuffer;
 
-/** Writes the record that refers to a complete large value, which is its commit point. */
+/** Writes the record that refers to a finished blob, which is the blob's commit point. */
 public final class BlobCommit {
 
     private final ReadPath reads;
@@ -21,24 +21,24 @@ public final class BlobCommit {
         this.expiries = new PutExpiry(reads, clock);
     }
 
-    /** The condition on which a value is written; as in {@link Write}. */
+    /** The precondition of the write, as in {@link Write}. */
     public record Condition(Write.Condition kind, long expectedVersion) {
 
-        /** Always. */
+        /** Unconditional. */
         public static final Condition NONE = new Condition(Write.Condition.ALWAYS, 0);
 
-        /** Checks it. */
+        /** Validates the version. */
         public Condition {
             Write.checkVersion(expectedVersion);
         }
 
-        /** Only if the key has this version. */
+        /** Requires the key to have this version. */
         public static Condition version(long expected) {
             return new Condition(Write.Condition.VERSION, expected);
         }
     }
 
-    /** Writes a record that refers to a blob; returns its version, or 0 if the condition did not hold. */
+    /** Writes a blob reference. Returns its version, or 0 if the condition failed. */
     long refer(BlobTarget target, BlobReference blob, Condition condition) {
         return write(
                 target,
@@ -53,7 +53,7 @@ public final class BlobCommit {
                         target.durability())));
     }
 
-    /** Writes a value that turned out to be short, in the same way. */
+    /** Writes a value that turned out to be too short for a blob as an ordinary put. */
     long put(BlobTarget target, ByteBuffer value, Condition condition) {
         return write(
                 target,

@@ -5,11 +5,11 @@ import io.stave.WriteOptions;
 import io.stave.engine.common.KeyBytes;
 
 /**
- * The key that is to get a large value.
+ * The key and options of a blob write.
  *
- * @param key the caller's own array if the value is written at once, otherwise a copy
+ * @param key the caller's array if the value is written immediately, otherwise a copy
  * @param how the write options
- * @param durability the durability that they mean, for a value that turns out to be short; a blob and its record are
- *     always forced
+ * @param durability the effective durability if the value turns out to be short; a blob and its record are always
+ *     fsynced
  */
 record BlobTarget(KeyBytes key, WriteOptions how, Durability durability) {}

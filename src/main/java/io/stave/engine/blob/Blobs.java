@@ -30,9 +30,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Writes large values: each to a file of its own, which is complete and forced before the record is written that refers
- * to it. A crash leaves the old value or the new one, and at most a file to which nothing refers; the next open deletes
- * that. A merge copies the record and never the file.
+ * Writes blobs: large values stored in separate files. A blob's file is complete and fsynced before the record that
+ * refers to it is written. A crash therefore leaves either the old value or the new one, plus at most an orphaned file,
+ * which the next open deletes. Merges copy the record, never the file.
  */
 public final class Blobs {
 
@@ -67,22 +67,22 @@ public final class Blobs {
         this.obsoleteFiles = new ObsoleteFiles(directory);
     }
 
-    /** Uploads that were begun before this time, in epoch milliseconds, are given up. */
+    /** The time in epoch milliseconds before which uploads are considered expired. */
     public static long oldestUpload(Options options) {
         try {
             return Math.subtractExact(
                     options.clock().millis(), options.uploadLifetime().toMillis());
         } catch (ArithmeticException e) {
-            return Long.MIN_VALUE; // for ever
+            return Long.MIN_VALUE; // uploads never expire
         }
     }
 
     /** Whether a value of {@code length} bytes becomes a blob. */
-    public boolean takes(long length) {
+    public boolean isBlobLength(long length) {
         return length > options.blobThreshold();
     }
 
-    /** Writes a value; returns its version, or 0 if the condition did not hold. */
+    /** Writes a value as a blob. Returns its version, or 0 if the condition failed. */
     public long put(KeyBytes key, ByteBuffer value, Condition condition, WriteOptions how) {
         BlobTarget target = target(key, how);
         BlobOutput output = create(value.remaining());
@@ -97,44 +97,42 @@ public final class Blobs {
             blob = output.finish(value.remaining());
         } catch (IOException e) {
             delete(output.id());
-            throw failed("writing a large value", e);
+            throw failed("writing a blob", e);
         }
         return commit(target, blob, condition);
     }
 
-    /** Begins a value that is written piece by piece. */
+    /** Opens a streaming writer. */
     public BlobWriter openWriter(KeyBytes key, WriteOptions how) {
         ensureOpen();
         return new StreamWriter(this, commit, target(KeyBytes.copyOf(key), how), options.blobChunkLength());
     }
 
-    /** Begins an upload. */
     public BlobUpload beginUpload(KeyBytes key) {
         ensureOpen();
         return uploads.begin(KeyBytes.copyOf(key));
     }
 
-    /** Continues an upload. */
     public BlobUpload resumeUpload(long id) {
         ensureOpen();
         return uploads.resume(id);
     }
 
-    /** The uploads that have not ended. */
+    /** Lists the uploads that are neither committed nor aborted. */
     public List<PendingUpload> uploads() {
         ensureOpen();
         return uploads.list();
     }
 
-    // ---- what the ways of writing share
+    // ---- shared by writers and uploads
 
     /** A writer or upload with an open file. */
     interface OpenBlob {
-        /** Closes the file, because the store is being closed. */
+        /** Closes the file because the store is closing. */
         void leave();
     }
 
-    /** Registers one, until {@link #ended}. */
+    /** Registers a writer or upload until {@link #ended}. */
     void begun(OpenBlob blob) {
         open.add(blob);
         if (closed) {
@@ -155,9 +153,9 @@ public final class Blobs {
         return manifestEditor.storeId();
     }
 
-    /** Creates the file of a blob, if there is space for at least {@code bytes}. */
+    /** Creates a blob file, provided that there is space for at least {@code bytes}. */
     BlobOutput create(long bytes) {
-        String doing = "beginning a large value";
+        String doing = "creating a blob";
         try {
             admit(bytes);
         } catch (IOException e) {
@@ -172,7 +170,7 @@ public final class Blobs {
         }
     }
 
-    /** Throws unless the store is open, can write, and has space for {@code bytes}. */
+    /** Throws unless the store is open, accepts writes, and has space for {@code bytes}. */
     void admit(long bytes) throws IOException {
         ensureOpen();
         health.check();
@@ -190,8 +188,8 @@ public final class Blobs {
     }
 
     /**
-     * Writes the record that refers to a blob. The blob is deleted if there certainly is no such record; if that is
-     * uncertain, the next open finds out.
+     * Writes the record that refers to a blob. The blob is deleted if the record was definitely not written; if the
+     * outcome is unknown, the next open resolves it.
      */
     long commit(BlobTarget target, BlobReference blob, Condition condition) {
         try {
@@ -208,26 +206,26 @@ public final class Blobs {
         }
     }
 
-    /** Deletes the file of a blob to which nothing refers. */
+    /** Deletes the file of an unreferenced blob. */
     public void delete(long id) {
         boolean unused = delete(BlobNames.blob(id));
     }
 
-    /** Deletes a file; returns whether it is gone. */
+    /** Deletes a file and returns whether it is gone. */
     boolean delete(String name) {
         return obsoleteFiles.delete(name);
     }
 
-    /** Closes a file after everything in it was forced. */
+    /** Closes a file whose contents are already fsynced. */
     void close(Closeable file) {
         try {
             file.close();
         } catch (IOException e) {
-            log.debug("a file of a large value could not be closed", e);
+            log.debug("a blob file could not be closed", e);
         }
     }
 
-    /** Ends all writers and uploads. */
+    /** Closes all writers and uploads. */
     public void close() {
         closed = true;
         open.forEach(OpenBlob::leave);

@@ -11,14 +11,14 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a value from front to back. Bytes are collected in a buffer, and written to a file chunk by chunk once the
- * value is long enough for a blob.
+ * The implementation of {@link BlobWriter}. It buffers bytes, and writes them to a file chunk by chunk once the value
+ * is long enough to become a blob.
  *
- * <p>For one thread; the lock is only for a concurrent close of the store.
+ * <p>Meant for one thread; the lock only guards against a concurrent close of the store.
  */
 final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
 
-    private static final int FIRST_CAPACITY = 64 * 1024;
+    private static final int INITIAL_CAPACITY = 64 * 1024;
     private static final long UNKNOWN = -1;
 
     private final Blobs blobs;
@@ -35,7 +35,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
     private boolean ended;
     private boolean left;
 
-    /** Whether a write has taken only a part of its bytes: a failure leaves it so. */
+    /** Whether a write has consumed only part of its bytes. Stays set after a failure. */
     private boolean incomplete;
 
     StreamWriter(Blobs blobs, BlobCommit commit, BlobTarget target, int chunkLength) {
@@ -43,21 +43,21 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         this.commit = commit;
         this.target = target;
         this.chunkLength = chunkLength;
-        this.buffer = ByteBuffer.allocate(Math.min(FIRST_CAPACITY, chunkLength));
+        this.buffer = ByteBuffer.allocate(Math.min(INITIAL_CAPACITY, chunkLength));
         blobs.begun(this);
     }
 
     @Override
     public synchronized BlobWriter expect(long newLength) {
-        ensureGoing();
+        ensureActive();
         if (newLength < length) {
             throw new IllegalArgumentException(
-                    newLength + " bytes are expected, and " + length + " were written already");
+                    "expected length is " + newLength + " bytes, but " + length + " were already written");
         }
         try {
             blobs.admit(newLength - length);
         } catch (IOException e) {
-            throw blobs.failed("looking for room for a large value", e);
+            throw blobs.failed("checking free space for a blob", e);
         }
         expected = newLength;
         return this;
@@ -65,7 +65,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
 
     @Override
     public synchronized int write(ByteBuffer source) {
-        ensureGoing();
+        ensureActive();
         int count = source.remaining();
         incomplete = true;
         while (source.hasRemaining()) {
@@ -82,9 +82,12 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         return count;
     }
 
-    /** Makes space in the full buffer: doubles it while the value may still be a short one, else writes its chunks. */
+    /**
+     * Makes room in the full buffer: doubles it while the value could still be inline, and otherwise flushes its
+     * chunks.
+     */
     private void makeRoom() {
-        if (output == null && !(buffer.capacity() >= chunkLength && blobs.takes(length + 1))) {
+        if (output == null && !(buffer.capacity() >= chunkLength && blobs.isBlobLength(length + 1))) {
             ByteBuffer longer = ByteBuffer.allocate((int) Math.min(2L * buffer.capacity(), Integer.MAX_VALUE));
             buffer = longer.put(buffer.flip());
             return;
@@ -95,7 +98,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         }
     }
 
-    /** Writes the buffer in chunks, while it has at least {@code least} bytes. */
+    /** Writes chunks from the buffer while it holds at least {@code least} bytes. */
     private void writeChunks(int least) {
         BlobOutput to = output;
         if (to == null) {
@@ -112,7 +115,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
                 buffer.position(buffer.position() + chunk);
             }
         } catch (IOException e) {
-            throw blobs.failed("writing a large value", e);
+            throw blobs.failed("writing a blob", e);
         } finally {
             buffer.compact();
         }
@@ -140,7 +143,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
 
     @Override
     public synchronized long length() {
-        ensureGoing();
+        ensureActive();
         return length;
     }
 
@@ -155,19 +158,19 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
     }
 
     private synchronized long commit(Condition condition) {
-        ensureGoing();
+        ensureActive();
         if (expected != UNKNOWN && expected != length) {
             throw new IllegalStateException(
-                    expected + " bytes were expected, and " + length + " were written: write the others, or abort");
+                    expected + " bytes were expected, but " + length + " were written; write the rest or abort");
         }
-        if (output == null && !blobs.takes(length)) {
+        if (output == null && !blobs.isBlobLength(length)) {
             long version = commit.put(target, buffer.duplicate().flip(), condition);
             end();
             return version;
         }
         writeChunks(1);
         BlobReference blob = finish();
-        // From here on Blobs.commit takes care of the file.
+        // Blobs.commit owns the file from here on.
         output = null;
         end();
         return blobs.commit(target, blob, condition);
@@ -176,12 +179,12 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
     private BlobReference finish() {
         BlobOutput whole = output;
         if (whole == null) {
-            throw new IllegalStateException("a long value has no file");
+            throw new IllegalStateException("the blob has no file");
         }
         try (whole) {
             return whole.finish(length);
         } catch (IOException e) {
-            throw blobs.failed("completing a large value", e);
+            throw blobs.failed("completing a blob", e);
         }
     }
 
@@ -218,7 +221,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
         abort();
     }
 
-    private void ensureGoing() {
+    private void ensureActive() {
         if (left) {
             throw new StoreClosedException();
         }
@@ -226,7 +229,7 @@ final class StreamWriter implements BlobWriter, Blobs.OpenBlob {
             throw new IllegalStateException("the writer of this value was committed, aborted or closed");
         }
         if (incomplete) {
-            throw new IllegalStateException("a write has failed, so a part of this value is missing: abort it");
+            throw new IllegalStateException("a write has failed, so this value is incomplete; abort it");
         }
     }
 }

@@ -23,7 +23,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.agrona.CloseHelper;
 
-/** The uploads of the store: open ones, and those that wait in the directory to be resumed. */
+/** The store's uploads, both open ones and those on disk waiting to be resumed. */
 final class Uploads {
 
     private final Blobs blobs;
@@ -32,14 +32,11 @@ final class Uploads {
     private final Options options;
     private final StoreLog log;
 
-    // Concurrent, because an upload that ends holds its own lock and must not take the one of this object: begin and
-    // resume take the two in the other order.
-    private final Map<Long, Upload> open = new ConcurrentHashMap<>();
+    // Concurrent, because a finishing upload holds its own lock and must not take this object's: begin and resume take
+    // the two in the opposite order.
+    private final Map<Long, ResumableUpload> open = new ConcurrentHashMap<>();
 
-    /**
-     * Uploads that have ended: added before they are removed from {@link #open}, and removed when their journal is
-     * deleted.
-     */
+    /** Finished uploads. Added before they leave {@link #open}, and removed once their journal is deleted. */
     private final Set<Long> over = ConcurrentHashMap.newKeySet();
 
     Uploads(Blobs blobs, StoreDirectory directory, BlobCommit commit, Options options) {
@@ -50,7 +47,7 @@ final class Uploads {
         this.log = new StoreLog(directory.path());
     }
 
-    /** Begins an upload, which survives a crash from the return on. */
+    /** Starts an upload, which is durable when this returns. */
     synchronized BlobUpload begin(KeyBytes key) {
         deleteOld();
         BlobOutput output = blobs.create(0);
@@ -58,11 +55,12 @@ final class Uploads {
         byte[] itsKey = key.array();
         long begun = options.clock().millis();
         try {
-            // Before there is a journal, so that every upload that can be resumed has a header.
+            // Sync before creating the journal, so that every resumable upload has a header.
             output.force();
             UploadJournal journal =
                     UploadJournal.create(directory, blobs.storeId(), id, itsKey, begun, output.chunkLength());
-            Upload upload = opened(new State(id, itsKey, begun, output.chunkLength(), Map.of(), 0), output, journal);
+            ResumableUpload upload =
+                    opened(new State(id, itsKey, begun, output.chunkLength(), Map.of(), 0), output, journal);
             forceNames(upload);
             return upload;
         } catch (IOException e) {
@@ -73,7 +71,7 @@ final class Uploads {
         }
     }
 
-    private void forceNames(Upload upload) throws IOException {
+    private void forceNames(ResumableUpload upload) throws IOException {
         try {
             directory.forceNames();
         } catch (IOException e) {
@@ -82,7 +80,6 @@ final class Uploads {
         }
     }
 
-    /** Continues an upload. */
     synchronized BlobUpload resume(long id) {
         if (open.containsKey(id)) {
             throw new IllegalStateException("the upload " + id + " is open already");
@@ -95,7 +92,7 @@ final class Uploads {
             State state = UploadJournal.read(directory, id);
             BlobOutput reopened = BlobOutput.reopen(directory, blobs.storeId(), id, state.chunkLength());
             output = reopened;
-            state.chunks().forEach((index, chunk) -> reopened.known(index, chunk.checksum()));
+            state.chunks().forEach((index, chunk) -> reopened.restoreChecksum(index, chunk.checksum()));
             return opened(state, reopened, UploadJournal.reopen(directory, blobs.storeId(), state));
         } catch (NoSuchFileException e) {
             CloseHelper.quietClose(output);
@@ -106,32 +103,32 @@ final class Uploads {
         }
     }
 
-    private Upload opened(State state, BlobOutput output, UploadJournal journal) {
-        Upload upload = new Upload(this, blobs, commit, state, output, journal);
+    private ResumableUpload opened(State state, BlobOutput output, UploadJournal journal) {
+        ResumableUpload upload = new ResumableUpload(this, blobs, commit, state, output, journal);
         open.put(state.id(), upload);
         blobs.begun(upload);
         return upload;
     }
 
-    /** An upload was closed, committed or aborted. */
-    void left(Upload upload) {
+    /** Called when an upload is closed, committed or aborted. */
+    void left(ResumableUpload upload) {
         open.remove(upload.id(), upload);
         blobs.ended(upload);
     }
 
     /**
-     * An upload is being committed or aborted: nobody may resume it any more, and {@link #deleteOld} must not delete
-     * its blob.
+     * Called when an upload starts to commit or abort. It can no longer be resumed, and {@link #deleteOld} must not
+     * delete its blob.
      */
-    void ending(Upload upload) {
+    void ending(ResumableUpload upload) {
         over.add(upload.id());
     }
 
     /**
-     * Deletes the journal of an upload that was committed or aborted, for good. If that fails, the commit is valid all
-     * the same: a failed force stops the store, and the next open deletes the journal.
+     * Durably deletes the journal of a committed or aborted upload. The commit stands even if this fails: a failed
+     * fsync stops the store, and the next open deletes the journal.
      */
-    void finished(Upload upload) {
+    void finished(ResumableUpload upload) {
         if (blobs.delete(BlobNames.upload(upload.id()))) {
             over.remove(upload.id());
         }
@@ -155,11 +152,11 @@ final class Uploads {
         return pending;
     }
 
-    /** Deletes uploads that nobody has continued for too long. */
+    /** Deletes expired uploads that are not open. */
     private void deleteOld() {
         long oldest = Blobs.oldestUpload(options);
         for (State state : states()) {
-            if (state.begun() < oldest && isNobodys(state.id())) {
+            if (state.begun() < oldest && isAbandoned(state.id())) {
                 boolean unused = blobs.delete(BlobNames.upload(state.id()));
                 blobs.delete(state.id());
             }
@@ -167,10 +164,10 @@ final class Uploads {
     }
 
     /**
-     * Checks in this order, because an upload that ends is added to {@link #over} before it leaves {@link #open}, and
+     * The order of the checks matters: a finishing upload is added to {@link #over} before it leaves {@link #open}, and
      * stays there until its journal is deleted.
      */
-    private boolean isNobodys(long id) {
+    private boolean isAbandoned(long id) {
         try {
             return !open.containsKey(id) && !over.contains(id) && directory.exists(BlobNames.upload(id));
         } catch (IOException e) {
@@ -197,12 +194,12 @@ final class Uploads {
         try {
             states.add(UploadJournal.read(directory, id));
         } catch (NoSuchFileException | CorruptionException e) {
-            // It is just being begun, or ended.
+            // The upload is just starting or finishing.
             return;
         } catch (IOException e) {
             log.warn(
                     BlobNames.upload(id) + " cannot be read: " + e
-                            + ". The upload is left as it is and not listed; see to the disk.",
+                            + ". The upload is left unchanged and is not listed; check the disk.",
                     e);
         }
     }

@@ -1,4 +1,7 @@
-/** Large values: their writers, and uploads that survive a crash. Begin with {@code Blobs}. */
+/**
+ * Blobs, which are large values stored in separate files: streaming writers and resumable uploads. Start with
+ * {@code Blobs}.
+ */
 @NullMarked
 package io.stave.engine.blob;
 

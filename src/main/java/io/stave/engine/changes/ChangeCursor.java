@@ -15,7 +15,7 @@ import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.FileErrors;
 import io.stave.engine.keydir.Fingerprint;
-import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.range.SegmentReplacedException;
 import io.stave.engine.read.ObservedVersion;
@@ -25,12 +25,12 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the windows of a {@link ChangeSearch} into changes. It pins no file: if a merge replaces a segment, it searches
- * again after the last change.
+ * The change feed cursor, which turns the windows of a {@link ChangeSearch} into changes. It pins no files: if a merge
+ * replaces a segment, it searches again from the last change.
  *
- * <p>The position moves with each record. The version moves only where the follower has a state of the store: at the
- * head, and at the end of a batch as long as the follower is <em>exact</em>, which means that it has missed no write
- * except those superseded within their window.
+ * <p>The position advances with every record. The version advances only where the consumer holds a consistent state of
+ * the store: at the head of the log, and at the end of a batch while the consumer is <em>exact</em>, meaning that it
+ * has missed no write other than those superseded within the same window.
  */
 final class ChangeCursor implements Changes.Cursor {
 
@@ -41,7 +41,7 @@ final class ChangeCursor implements Changes.Cursor {
     private final ChangeSearch search;
 
     private final Fingerprint fingerprint = new Fingerprint();
-    private final KeyRange key = new KeyRange();
+    private final KeySlice key = new KeySlice();
     private final Location newest = new Location();
 
     private @Nullable Window window;
@@ -49,13 +49,13 @@ final class ChangeCursor implements Changes.Cursor {
 
     private boolean exact;
 
-    /** Whether a record of this window was left out for one that only a later window has. */
+    /** Whether a record in this window was skipped in favor of one in a later window. */
     private boolean skippedAhead;
 
     /** Whether that later record may not be durable yet, so that the head would not include it. */
     private boolean needsSync;
 
-    // As in ResumeToken.
+    // See ResumeToken.
     private final long baseline;
     private long position;
     private long version;
@@ -117,7 +117,7 @@ final class ChangeCursor implements Changes.Cursor {
         }
     }
 
-    /** Returns the next change that is durable by now, or null. */
+    /** Returns the next durable change, or null if there is none yet. */
     private @Nullable Change find() {
         while (true) {
             ensureOpen();
@@ -153,9 +153,9 @@ final class ChangeCursor implements Changes.Cursor {
             source.sync();
             needsSync = false;
         }
-        ChangeSource.Moment moment = source.now();
-        StoreChanges.refuseUnlessComplete(source, Math.max(position, baseline));
-        StoreChanges.refuseOtherHistory(source, witness, epoch);
+        ChangeSource.DurableState moment = source.now();
+        StoreChanges.checkComplete(source, Math.max(position, baseline));
+        StoreChanges.checkSameHistory(source, witness, epoch);
         Window found = search.find(moment, position, exact);
         exact &= found.end() != End.MERGED;
         skippedAhead = false;
@@ -185,13 +185,13 @@ final class ChangeCursor implements Changes.Cursor {
         }
     }
 
-    /** Records may have been left out for later ones of the window. */
+    /** Records may have been skipped in favor of later ones in the window, so the consumer is no longer exact. */
     private void abandonWindow() {
         exact &= window == null;
         window = null;
     }
 
-    /** Returns the change of a record, or null if it is left out. Moves on unless another attempt may succeed. */
+    /** Returns the change for a record, or null if it is skipped. Advances unless a retry could succeed. */
     private @Nullable Change consume(Place place) throws SegmentReplacedException, InterruptedException {
         Change change;
         try {
@@ -239,7 +239,7 @@ final class ChangeCursor implements Changes.Cursor {
         return new Change(record.key(), record.sequence(), false, value, ExpiryClock.instant(record.expiry()));
     }
 
-    /** Whether to leave a record out because a newer one of its key will follow. */
+    /** Whether to skip a record because a newer one for its key will follow. */
     private boolean isRedundant(Place place, RecordCursor record) {
         boolean present = reads.findWhileOpen(fingerprint.high, fingerprint.low, key, newest);
         if (present && newest.segment == place.segment().handle() && newest.offset == place.offset()) {
@@ -248,13 +248,13 @@ final class ChangeCursor implements Changes.Cursor {
         if (present && search.inWindow(newest)) {
             return true;
         }
-        boolean durable = present && search.inMoment(newest);
+        boolean durable = present && search.isDurable(newest);
         boolean catchingUp = window != null && window.end() != End.HEAD;
         if (durable && catchingUp && !source.hasDeletes()) {
-            dependOn(source.visible()); // puts alone never add up to a state, so the version may move
+            dependOn(source.visible()); // puts alone never form a consistent state, so the version may advance
             return true;
         }
-        // Merges may drop deletes up to the baseline unnoticed, so only live values may be shown from there.
+        // Merges may silently drop deletes up to the baseline, so return only live values from that range.
         boolean dead = record.sequence() <= baseline
                 && !record.tombstone()
                 && (!present || durable || newestVersion(record) != record.sequence());
@@ -271,7 +271,9 @@ final class ChangeCursor implements Changes.Cursor {
         dependOn(source.visible());
     }
 
-    /** The version of the key's newest record; 0 if it is absent. Unlike its location, a merge does not change it. */
+    /**
+     * The version of the key's latest record, or 0 if it is absent. Unlike the location, it is stable across merges.
+     */
     private long newestVersion(RecordCursor record) {
         ObservedVersion observed = reads.observe(fingerprint.high, fingerprint.low, KeyBytes.of(record.key()), true);
         return observed == null ? 0 : observed.version();
@@ -281,7 +283,7 @@ final class ChangeCursor implements Changes.Cursor {
         BlobReference blob = store.blobs().reference(record.value());
         try {
             if (blob.length() < Runtime.getRuntime().maxMemory()) {
-                return put(record, store.blobs().whole(store.blobs().open(blob)));
+                return put(record, store.blobs().readAll(store.blobs().open(blob)));
             }
         } catch (ValueTooLargeException | OutOfMemoryError e) {
             // Reported below, with the key.
@@ -313,7 +315,7 @@ final class ChangeCursor implements Changes.Cursor {
                     "Only the key of this value is affected. Restore the value from elsewhere and put it again.");
         }
         skipAhead();
-        // No later record says that a value has expired.
+        // No later record will report the expiry, so report it here.
         boolean expired = record.hasExpiry() && newestVersion(record) <= record.sequence();
         return expired && source.hasDeletes() ? deletion(record) : null;
     }

@@ -1,7 +1,7 @@
 package io.stave.engine.changes;
 
 import io.stave.CorruptionException;
-import io.stave.engine.changes.ChangeSource.Moment;
+import io.stave.engine.changes.ChangeSource.DurableState;
 import io.stave.engine.changes.ChangeSource.Part;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.format.segment.SegmentHeader;
@@ -19,16 +19,16 @@ import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the records after a sequence in ascending order, one bounded window at a time, at linear total cost.
+ * Finds the records after a given sequence in ascending order, one bounded window at a time, at linear total cost.
  *
- * <p>Merged segments overlap and are not sorted by sequence, but they consist of long ascending runs. So a segment's
- * hint is read once, to split it into {@linkplain Zone zones}: byte ranges, each with its lowest pending sequence. A
- * window scans only the zones that reach into it, and hands back to them what does not fit. A log segment that is
- * unsealed or has many changes is a single zone, read front to back. Not thread-safe.
+ * <p>Merged segments overlap and are not sorted by sequence, but they consist of long ascending runs. Each segment's
+ * hint is therefore read once to split it into {@linkplain Zone zones}: byte ranges, each with its lowest pending
+ * sequence. A window scans only the zones that overlap it, and hands back the records that do not fit. A log segment
+ * that is unsealed or has many changes is a single zone, read sequentially. Not thread-safe.
  */
 final class ChangeSearch {
 
-    /** The maximum number of records in a window; their places take 600 kB. */
+    /** The maximum number of records in a window. Their locations take 600 kB. */
     static final int MAX_WINDOW = 1 << 14;
 
     private static final int MIN_ZONE_BYTES = 16 << 10;
@@ -39,7 +39,7 @@ final class ChangeSearch {
     private final byte[] prefix;
     private final int maxWindow;
 
-    /** The zone that each segment of the last moment began with, by handle. */
+    /** The initial zone of each segment in the last durable state, by handle. */
     private Map<Integer, Zone> segments = new HashMap<>();
 
     /** Zones with pending records, except those that the last window has scanned. */
@@ -47,7 +47,7 @@ final class ChangeSearch {
 
     private final List<Zone> scanned = new ArrayList<>();
 
-    /** The highest sequence that was seen to be durable. */
+    /** The highest sequence known to be durable. */
     private long durable;
 
     // The last window.
@@ -63,10 +63,10 @@ final class ChangeSearch {
         /** Whether it is a sealed segment that has not been split yet. */
         private boolean unsplit;
 
-        /** Whether it has every record of a log segment, in order. */
+        /** Whether the zone has every record of a log segment, in order. */
         private boolean sequential;
 
-        // No pending record has a lower sequence, or offset.
+        // Lower bounds on the sequences and offsets of the pending records.
         private long lowest = NONE;
         private long from = NONE;
         private long end;
@@ -81,7 +81,7 @@ final class ChangeSearch {
         }
     }
 
-    /** Where a record is stored. */
+    /** The location of a record. */
     record Place(long sequence, Zone zone, int offset, int length) {
         Segment segment() {
             return zone.segment.segment();
@@ -92,15 +92,15 @@ final class ChangeSearch {
         }
     }
 
-    /** What a follower has after a window, if it had every write before it. */
+    /** What a consumer holds after a window, provided it had every earlier write. */
     enum End {
-        /** Nothing newer is durable: the store's state, whatever the follower had before. */
+        /** The store's current state, regardless of what the consumer had before. Nothing newer is durable. */
         HEAD,
         /** The store's state at the end of a batch. */
         BATCH,
-        /** Every write, but perhaps only a part of the last batch. */
+        /** Every write, but possibly only part of the last batch. */
         LOG,
-        /** Perhaps not every write: a merge drops those that are superseded. */
+        /** Possibly not every write, because merges drop superseded ones. */
         MERGED
     }
 
@@ -116,10 +116,10 @@ final class ChangeSearch {
     /**
      * Returns the oldest records after a sequence, which must not be lower than in the previous call.
      *
-     * @param exact whether to end at a state of the store if possible
-     * @throws SegmentReplacedException if a merge has replaced a segment: call again with a new moment
+     * @param exact whether to end the window at a consistent state, if possible
+     * @throws SegmentReplacedException if a merge has replaced a segment; retry with a fresh durable state
      */
-    Window find(Moment moment, long after, boolean exact) throws IOException {
+    Window find(DurableState moment, long after, boolean exact) throws IOException {
         begin(moment, after);
         while (!queue.isEmpty() && queue.peek().lowest <= Math.min(bound, moment.version())) {
             Zone zone = queue.remove();
@@ -140,7 +140,7 @@ final class ChangeSearch {
         return new Window(places, bound, end);
     }
 
-    /** Whether the last window has the record at this location. */
+    /** Whether the last window contains the record at this location. */
     boolean inWindow(Location location) {
         LongHashSet known = locations;
         if (known == null) {
@@ -153,8 +153,8 @@ final class ChangeSearch {
         return known.contains(pack(location.segment, location.offset));
     }
 
-    /** Whether the record at this location was durable at the last moment. */
-    boolean inMoment(Location location) {
+    /** Whether the record at this location was part of the last durable state. */
+    boolean isDurable(Location location) {
         Zone zone = segments.get(location.segment);
         return zone != null && location.offset < zone.segment.part().end();
     }
@@ -163,8 +163,8 @@ final class ChangeSearch {
         return (long) handle << Integer.SIZE | offset;
     }
 
-    /** Takes back what the cursor has not consumed, and queues what the store has gained. */
-    private void begin(Moment moment, long after) {
+    /** Takes back the records that the cursor has not consumed, and queues newly durable data. */
+    private void begin(DurableState moment, long after) {
         places.stream().filter(place -> place.sequence > after).forEach(Place::handBack);
         places = new ArrayList<>();
         locations = null;
@@ -202,7 +202,7 @@ final class ChangeSearch {
         zone.end = part.end();
     }
 
-    /** Replaces a whole sealed segment by the zones that have wanted records. */
+    /** Replaces a whole sealed segment with the zones that contain matching records. */
     private void split(Zone whole, long after) throws IOException {
         long zoneBytes = Math.max(MIN_ZONE_BYTES, whole.end / MAX_ZONES_PER_SEGMENT + 1);
         Map<Long, Zone> zones = new HashMap<>();
@@ -220,7 +220,7 @@ final class ChangeSearch {
             whole.segment.walk(SegmentHeader.LENGTH, whole.end, assign);
         }
         if (wanted[0] >= maxWindow && whole.segment.isLog()) {
-            // Superseded records, which the hint omits, let windows end at states of the store.
+            // Read it in full: superseded records, which the hint omits, let windows end at consistent states.
             whole.sequential = true;
             queue.add(whole);
         } else {
@@ -266,7 +266,7 @@ final class ChangeSearch {
         }
     }
 
-    /** Sorts the window, and ends it where it is full. */
+    /** Sorts the window and truncates it to the maximum size. */
     private void trim() {
         places.sort(Comparator.comparingLong(Place::sequence));
         if (places.size() >= maxWindow) {
@@ -281,7 +281,7 @@ final class ChangeSearch {
         }
     }
 
-    /** Shortens the window to the last end of a batch, provided that log segments hold all of its sequences. */
+    /** Truncates the window at its last batch boundary, provided that log segments hold all of its sequences. */
     private End cutAtBatchEnd(long after) throws IOException {
         long covered = after;
         long last = batchEnd <= bound ? batchEnd : 0;
@@ -313,7 +313,7 @@ final class ChangeSearch {
         return End.BATCH;
     }
 
-    /** The log segments that may reach into the window, oldest first. */
+    /** The log segments that may overlap the window, oldest first. */
     private List<SegmentChanges> logsIn(long after) throws IOException {
         List<SegmentChanges> logs = new ArrayList<>();
         for (Zone zone : segments.values()) {

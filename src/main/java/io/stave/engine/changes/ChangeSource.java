@@ -7,62 +7,64 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The store whose changes are shown: one that is open here, or one that another process writes. Thread-safe. */
+/**
+ * The store behind a change feed: either one open for writing here, or one that another process writes. Thread-safe.
+ */
 public interface ChangeSource {
 
     /**
-     * All that is durable at some moment.
+     * The durable contents of the store at one point in time.
      *
-     * @param version what is newer does not count, though it may lie in a part that is not sealed
+     * @param version newer records are excluded, even if they are in an unsealed part
      * @param parts the segments
      */
-    record Moment(long version, List<Part> parts) {}
+    record DurableState(long version, List<Part> parts) {}
 
     /**
-     * A segment.
+     * The durable part of a segment.
      *
-     * @param sealed whether it never changes again, and has nothing newer than the moment
-     * @param end where to stop reading
+     * @param sealed whether the segment is immutable and has no records newer than the state
+     * @param end the offset at which to stop reading
      */
     record Part(Segment segment, boolean sealed, long end) {}
 
-    /** Somebody follows the store. To be called now and then, so that merges keep deletes. */
+    /** Records that the feed is in use. Call this periodically so that merges retain tombstones. */
     void follow();
 
-    /** Whether deletes are shown. */
+    /** Whether the feed includes deletes. */
     default boolean hasDeletes() {
         return true;
     }
 
-    /** Returns the present moment. */
-    Moment now();
+    /** Returns the current durable state. */
+    DurableState now();
 
-    /** Behind this version no change is missing in the moments that were returned before this call. */
+    /** The version after which no change is missing from any state returned before this call. */
     long from();
 
-    /** The highest version that a follower can have seen, as far as this store knows. */
+    /** The highest version that a consumer can have seen, as far as this store knows. */
     long newest();
 
-    /** The highest version that reads show here. */
+    /** The highest version visible to reads in this process. */
     long visible();
 
-    /** Which opening of the store wrote which sequences. */
+    /** The history of epochs: which open of the store wrote which sequences. */
     History history();
 
     /**
-     * Tests a condition that a durable write may have made true. A reader in another process learns of writes late, so
-     * it refreshes and tests again for some seconds, or until it is interrupted.
+     * Tests a condition that a durable write may have made true. A read-only store lags behind the writer, so it
+     * refreshes and retests for a few seconds or until interrupted.
      */
     default boolean eventually(BooleanSupplier condition) {
         return condition.getAsBoolean();
     }
 
-    /** Makes all visible writes durable, so that the next moment has them. */
+    /** Makes all visible writes durable, so that the next state includes them. */
     void sync();
 
-    /** Makes waiting calls of {@link #await} look again soon. */
+    /** Wakes threads blocked in {@link #await}. */
     void wake();
 
-    /** Calls {@code look} now and after each change, as {@link io.stave.engine.common.ChangeSignal#await} does. */
+    /** Calls {@code look} now and after each change, like {@link io.stave.engine.common.ChangeSignal#await}. */
     <T> @Nullable T await(Supplier<@Nullable T> look, long nanos);
 }

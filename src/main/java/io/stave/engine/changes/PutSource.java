@@ -5,12 +5,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A store of which only the puts are followed: nothing has to be kept for that, and none is ever missing. */
+/** A change source that reports only puts, so it needs no tombstone retention and never loses changes. */
 record PutSource(ChangeSource whole) implements ChangeSource {
 
     @Override
     public void follow() {
-        // Merges may drop deletes.
+        // No retention: merges may drop tombstones.
     }
 
     @Override
@@ -19,7 +19,7 @@ record PutSource(ChangeSource whole) implements ChangeSource {
     }
 
     @Override
-    public Moment now() {
+    public DurableState now() {
         return whole.now();
     }
 

@@ -6,14 +6,15 @@ import java.util.Base64;
 import java.util.zip.CRC32C;
 
 /**
- * The state of a cursor, as {@link io.stave.Changes.Cursor#token()} returns it. Encoded in URL-safe Base64: u8 format,
- * the components in order as u64, and a CRC32C, so that a mistyped token cannot skip changes.
+ * The cursor state behind {@link io.stave.Changes.Cursor#token()}. It is encoded in URL-safe Base64 as a u8 format, the
+ * components in order as u64, and a CRC32C, so that a mistyped token cannot skip changes.
  *
  * @param epoch the id that the store's {@link io.stave.engine.format.manifest.History} has for {@code witness}
- * @param witness the highest sequence that the follower's state depends on
- * @param position every change up to here was returned, or is superseded by a later one
- * @param version what {@link io.stave.Changes.Cursor#version()} returns
- * @param baseline for a follower that began with nothing: deletes up to here are of keys that it never got. Else 0
+ * @param witness the highest sequence that the consumer's state depends on
+ * @param position every change up to this sequence was returned or is superseded by a later one
+ * @param version the value of {@link io.stave.Changes.Cursor#version()}
+ * @param baseline for a consumer that started empty, deletes up to this sequence concern keys it never received;
+ *     otherwise 0
  */
 record ResumeToken(StoreId store, long epoch, long witness, long position, long version, long baseline) {
 
@@ -31,7 +32,7 @@ record ResumeToken(StoreId store, long epoch, long witness, long position, long 
         return ENCODER.encodeToString(bytes.array());
     }
 
-    /** Throws {@link IllegalArgumentException} unless {@link #encode} has returned the text. */
+    /** Throws {@link IllegalArgumentException} unless the text was produced by {@link #encode}. */
     static ResumeToken decode(String text) {
         if (text.length() != TEXT_LENGTH) {
             throw new IllegalArgumentException(

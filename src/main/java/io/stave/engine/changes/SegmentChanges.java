@@ -32,10 +32,10 @@ final class SegmentChanges {
     @FunctionalInterface
     interface Visitor {
         /**
-         * Returns whether to go on; a hint is always read to its end.
+         * Returns whether to continue. A hint is always read to its end regardless.
          *
          * @param matches whether the key has the cursor's prefix
-         * @param endsBatch whether the record is known to be the last one of its batch, or a single write
+         * @param endsBatch whether the record is known to be a single write or the last of its batch
          */
         boolean visit(long sequence, int offset, int length, boolean matches, boolean endsBatch);
     }
@@ -54,14 +54,14 @@ final class SegmentChanges {
         return part.segment();
     }
 
-    /** The segment may have grown or been sealed. */
+    /** Updates the part, since the segment may have grown or been sealed. */
     void update(Part now) {
         part = now;
     }
 
     /**
-     * Whether writers appended this segment. Then it has every write of its range, in order, and marks batches. The
-     * output of a merge does none of this.
+     * Whether this is a log segment, which holds every write in its range, in order and with batch boundaries. A merge
+     * output does not.
      */
     boolean isLog() throws IOException {
         SegmentHeader known = header;
@@ -83,7 +83,7 @@ final class SegmentChanges {
         return firstSequence;
     }
 
-    /** Lists the newest record of each key, in key order; returns false if the segment has no usable hint. */
+    /** Lists the latest record of each key, in key order. Returns false if the segment has no usable hint. */
     boolean listHint(Visitor visitor) {
         Segment segment = segment();
         if (!part.sealed() || segment.hintBytes() != 0) {
@@ -102,10 +102,10 @@ final class SegmentChanges {
     }
 
     /**
-     * Lists the records between two offsets. Nothing tells where the record after a damaged one begins, so from there
-     * on the hint is used.
+     * Lists the records between two offsets. The length of a corrupt record cannot be trusted, so the hint is used from
+     * there on.
      *
-     * @throws CorruptionException if a record is damaged and there is no hint
+     * @throws CorruptionException if a record is corrupt and there is no hint
      */
     void walk(long from, long end, Visitor visitor) throws IOException {
         SegmentWalk walk = WALK.get();

@@ -11,14 +11,14 @@ import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadPath;
 import java.util.Objects;
 
-/** The changes of an open store, as {@link Changes} says. */
+/** The implementation of {@link Changes} for an open store. */
 public final class StoreChanges implements Changes {
 
     private final Store store;
     private final byte[] prefix;
     private final boolean values;
 
-    /** What all cursors of a store need. */
+    /** The components shared by all cursors of a store. */
     public record Store(
             StoreId id,
             ChangeSource source,
@@ -34,7 +34,7 @@ public final class StoreChanges implements Changes {
         this.values = values;
     }
 
-    /** The changes of keys that begin with {@code prefix}. */
+    /** Returns the feed for keys that begin with {@code prefix}. */
     public static Changes of(Store store, byte[] prefix) {
         store.reads.ensureOpen();
         return new StoreChanges(store, prefix.clone(), true);
@@ -66,23 +66,24 @@ public final class StoreChanges implements Changes {
     @Override
     public Cursor after(long version) {
         if (version < 0) {
-            throw new IllegalArgumentException("there is no version " + version);
+            throw new IllegalArgumentException("version must not be negative: " + version);
         }
         store.reads.ensureOpen();
         store.source.follow();
         if (version > 0) {
-            refuseUnlessComplete(store.source, version);
+            checkComplete(store.source, version);
         }
         if (version > store.source.newest()) {
-            throw new ChangesLostException(version, "this store has not come so far, so the version is of another one");
+            throw new ChangesLostException(
+                    version, "this store has not reached that version, so it is from another store");
         }
         return new ChangeCursor(store, prefix, values, start(store, version), ChangeSearch.MAX_WINDOW);
     }
 
-    /** The state of a follower that has all changes up to a version. */
+    /** Returns the state of a consumer that has all changes up to a version. */
     static ResumeToken start(Store store, long version) {
         long baseline = version == 0 ? store.source.from() : 0;
-        // A reader in another process may lag behind the version, and then does not know its epoch yet.
+        // A read-only store may lag behind the version, and then does not know its epoch yet.
         long witness = Math.min(Math.max(version, baseline), store.source.visible());
         return new ResumeToken(store.id, store.source.history().idAt(witness), witness, version, version, baseline);
     }
@@ -97,14 +98,14 @@ public final class StoreChanges implements Changes {
         if (!store.source.eventually(() -> store.source.visible() >= start.witness())) {
             throw otherHistory(start.witness());
         }
-        refuseOtherHistory(store.source, start.witness(), start.epoch());
+        checkSameHistory(store.source, start.witness(), start.epoch());
         store.source.follow();
-        refuseUnlessComplete(store.source, Math.max(start.position(), start.baseline()));
+        checkComplete(store.source, Math.max(start.position(), start.baseline()));
         return new ChangeCursor(store, prefix, values, start, ChangeSearch.MAX_WINDOW);
     }
 
     /** Throws unless this version was written in this epoch. */
-    static void refuseOtherHistory(ChangeSource source, long version, long epoch) {
+    static void checkSameHistory(ChangeSource source, long version, long epoch) {
         if (source.history().idAt(version) != epoch) {
             throw otherHistory(version);
         }
@@ -113,17 +114,17 @@ public final class StoreChanges implements Changes {
     private static ChangesLostException otherHistory(long version) {
         return new ChangesLostException(
                 version,
-                "that version is from another history of this store. Its directory was put back to an older copy, a"
+                "that version is from another history of this store. Its directory was rolled back to an older copy, a"
                         + " crash lost writes that were not synced, or it has been reopened for writing over "
                         + History.MAX_EPOCHS + " times or by an older release");
     }
 
-    /** Throws if changes behind this version may be missing in the moments that were returned before. */
-    static void refuseUnlessComplete(ChangeSource source, long version) {
+    /** Throws if changes after this version may be missing from the states returned so far. */
+    static void checkComplete(ChangeSource source, long version) {
         long from = source.from();
         if (version < from) {
             throw new ChangesLostException(
-                    version, "all are known from version " + from + " on, and merges have dropped older deletes");
+                    version, "the feed is complete from version " + from + " on; merges have dropped older deletes");
         }
     }
 }

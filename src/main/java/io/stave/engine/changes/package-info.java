@@ -1,6 +1,4 @@
-/**
- * The changes of a store, for those who follow it: finds the records behind a version, in the order of their versions.
- */
+/** The change feed: finds the records after a given version and returns them in version order. */
 @NullMarked
 package io.stave.engine.changes;
 

@@ -8,12 +8,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stops all writes after the first failure that makes writing unsafe (I8). Reads go on.
+ * Records the first fatal error and rejects all further writes (I8). Reads continue.
  *
- * <p>After a failed force the kernel has dropped the dirty pages, and the next force succeeds although data is missing.
- * So only a recovery may trust the file again.
+ * <p>After a failed fsync the kernel has dropped the dirty pages, and the next fsync succeeds even though data is
+ * missing. The file can therefore be trusted again only after recovery.
  *
- * <p>Failures that are undone and may end by themselves do not stop the store: they are {@link #recoverable}.
+ * <p>Transient failures that were rolled back do not stop the store; see {@link #recoverable}.
  */
 public final class BackgroundErrorHandler {
 
@@ -22,20 +22,20 @@ public final class BackgroundErrorHandler {
 
     private final AtomicReference<@Nullable Throwable> cause = new AtomicReference<>();
 
-    /** How many callers have got the failure. If none has, the close must report it. */
+    /** The number of callers that have received the failure. If none has, closing the store must report it. */
     private final AtomicInteger reported = new AtomicInteger();
 
-    /** For work beside a store, whose failures are not reported. */
+    /** Creates a handler that reports nothing, for work outside a store. */
     public BackgroundErrorHandler() {
         this(failure -> {});
     }
 
-    /** {@code stopped} is called with the first failure. */
+    /** Creates a handler that passes the first failure to {@code stopped}. */
     public BackgroundErrorHandler(Consumer<Throwable> stopped) {
         this(stopped, null);
     }
 
-    /** {@code stopped} is called with the first failure; {@code log} gets recoverable ones. */
+    /** Creates a handler that passes the first failure to {@code stopped} and logs recoverable ones to {@code log}. */
     public BackgroundErrorHandler(Consumer<Throwable> stopped, @Nullable StoreLog log) {
         this.stopped = stopped;
         this.recoverable = new RecoverableErrors(log, NanoClock.SYSTEM);
@@ -46,17 +46,14 @@ public final class BackgroundErrorHandler {
         return recoverable;
     }
 
-    /** Stops all writes. For failures in the background too, which no caller sees. Only the first one counts. */
+    /** Stops all writes, including for background failures that no caller sees. Only the first failure is kept. */
     public void fail(Throwable failure) {
         if (cause.compareAndSet(null, failure)) {
             stopped.accept(failure);
         }
     }
 
-    /**
-     * Stops all writes and returns the exception for the caller. Its cause is the first failure, as for every later
-     * call.
-     */
+    /** Stops all writes and returns the exception to throw. Its cause is always the first failure. */
     public StoreFailedException stop(Throwable failure) {
         fail(failure);
         reported.incrementAndGet();
@@ -68,21 +65,23 @@ public final class BackgroundErrorHandler {
         return stopped;
     }
 
-    /** To be called when an exception that {@link #stop} returned or {@link #check} threw has reached no caller. */
+    /**
+     * Must be called when an exception from {@link #stop} or {@link #check} is swallowed before it reaches a caller.
+     */
     public void notReported(Throwable met) {
         if (met instanceof StoreFailedException) {
             reported.decrementAndGet();
         }
     }
 
-    /** Throws if writes were stopped and no caller has got the failure. */
+    /** Throws if the store has stopped and no caller has received the failure. */
     public void throwIfUnreported() {
         if (reported.get() <= 0) {
             check();
         }
     }
 
-    /** Whether writes were stopped. */
+    /** Whether the store has stopped accepting writes. */
     public boolean failed() {
         return cause.get() != null;
     }
@@ -92,7 +91,7 @@ public final class BackgroundErrorHandler {
         return cause.get();
     }
 
-    /** Throws if writes were stopped. */
+    /** Throws if the store has stopped accepting writes. */
     public void check() {
         Throwable failure = cause.get();
         if (failure != null) {

@@ -1,13 +1,12 @@
 package io.stave.engine.common;
 
 /**
- * Maps values that are not negative to the buckets of a histogram. Values up to 15 have a bucket each. Larger ones
- * share a bucket if they agree in their highest bit and the three behind it, so a bucket is as wide as an eighth of its
- * smallest value.
+ * Maps non-negative values to log-linear histogram buckets. Values up to 15 get a bucket each. Larger values share a
+ * bucket if their top four significant bits match, so a bucket's width is at most 1/8 of its lower bound.
  */
 public final class Buckets {
 
-    /** The number of buckets for each power of two. */
+    /** Buckets per power of two. */
     private static final int PARTS = 8;
 
     private static final int PART_BITS = 3;
@@ -17,13 +16,13 @@ public final class Buckets {
 
     private Buckets() {}
 
-    /** The bucket of a value. */
+    /** Returns the bucket of a value. */
     public static int of(long value) {
         int shift = Math.max(0, Long.SIZE - 1 - Long.numberOfLeadingZeros(value) - PART_BITS);
         return shift * PARTS + (int) (value >>> shift);
     }
 
-    /** The largest value of a bucket. */
+    /** Returns the largest value in a bucket. */
     public static long last(int bucket) {
         int shift = Math.max(0, bucket / PARTS - 1);
         return ((bucket - (long) shift * PARTS + 1) << shift) - 1;

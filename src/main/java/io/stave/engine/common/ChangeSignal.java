@@ -5,7 +5,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Wakes those who wait for changes of the store. While nobody waits, a change costs one read of a field. */
+/** Wakes change feed cursors that are waiting for new writes. With no waiters, signaling costs one volatile read. */
 public final class ChangeSignal {
 
     private final ReentrantLock lock = new ReentrantLock();
@@ -15,7 +15,7 @@ public final class ChangeSignal {
     private volatile int waiting;
     private long changes;
 
-    /** Something is durable and visible that was not before, or the store was closed. */
+    /** Signals that more writes are durable and visible, or that the store was closed. */
     public void changed() {
         if (waiting == 0) {
             return;
@@ -30,17 +30,17 @@ public final class ChangeSignal {
     }
 
     /**
-     * Calls {@code look} now and after each change, until it returns something. Returns null if the time is over, or
-     * the thread is interrupted, which it then still is.
+     * Calls {@code look} now and after each signal until it returns non-null. Returns null on timeout or interrupt,
+     * leaving the interrupt flag set.
      */
     public <T> @Nullable T await(Supplier<@Nullable T> look, long nanos) {
         long began = System.nanoTime();
-        register(1); // before the first look, so that no change is missed
+        register(1); // before the first check, so that no signal is missed
         try {
             while (true) {
                 long seen = changes();
                 T found = look.get();
-                if (found != null || !awaitBehind(seen, nanos - (System.nanoTime() - began))) {
+                if (found != null || !awaitChangeAfter(seen, nanos - (System.nanoTime() - began))) {
                     return found;
                 }
             }
@@ -67,8 +67,8 @@ public final class ChangeSignal {
         }
     }
 
-    /** Waits until there are more changes than {@code seen}; returns false if there are none in time. */
-    private boolean awaitBehind(long seen, long nanos) {
+    /** Waits until the change count exceeds {@code seen}. Returns false on timeout. */
+    private boolean awaitChangeAfter(long seen, long nanos) {
         lock.lock();
         try {
             long left = nanos;

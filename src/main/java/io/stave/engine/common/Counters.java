@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts what a store has done since it was opened. {@code LongAdder} where many threads count, {@code AtomicLong}
- * where one does.
+ * Operation counters since the store was opened. Contended counters are {@code LongAdder}s; those with a single writer
+ * are {@code AtomicLong}s.
  */
 public final class Counters {
 
@@ -21,7 +21,7 @@ public final class Counters {
     public final AtomicLong mergeBytesRead = new AtomicLong();
     public final AtomicLong mergeBytesWritten = new AtomicLong();
 
-    /** A group was published. The leader of the write path only. */
+    /** Counts a published group. Write leader only. */
     public void committed(int records, int putRecords, int wholeBatches) {
         groupRecords.add(records);
         add(puts, putRecords);
@@ -29,14 +29,12 @@ public final class Counters {
         add(batches, wholeBatches);
     }
 
-    /** Bytes were appended to the log. The leader of the write path only. */
+    /** Counts bytes appended to the log. Write leader only. */
     public void appended(int bytes) {
         add(bytesWritten, bytes);
     }
 
-    /**
-     * Adds without an atomic operation, which one writing thread does not need and which would slow down small puts.
-     */
+    /** Avoids an atomic add, which a single writer does not need and which would slow down small puts. */
     private static void add(AtomicLong counter, long more) {
         counter.lazySet(counter.get() + more);
     }

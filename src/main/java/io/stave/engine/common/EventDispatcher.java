@@ -15,24 +15,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the events of a store on: to the log, to the Java Flight Recorder, and to the listener in the options.
+ * Dispatches store events to the log, Java Flight Recorder and the user's listener.
  *
  * <pre>
- *   all parts, any thread, any lock held ──▶ EventDispatcher ──▶ log, JfrEvents   on that thread
- *                                                 └──▶ queue ──▶ listener         on the thread stave-notify, no lock held
+ *   any thread, any lock held ──▶ EventDispatcher ──▶ log, JfrEvents   on the calling thread
+ *                                      └──▶ queue ──▶ listener         on stave-notify, no lock held
  * </pre>
  *
- * <p>Nothing here fails or waits. Exceptions of the listener are logged. If it is slower than the events, up to
- * {@value #MOST_WAITING} wait for it, and later ones are dropped and counted in the log. Without a listener there is no
- * thread.
+ * <p>Dispatching never throws or blocks. Listener exceptions are logged. Up to {@value #MAX_QUEUED_EVENTS} events are
+ * queued for a slow listener; further ones are dropped and their number is logged. The thread is started only if there
+ * is a listener.
  */
 public final class EventDispatcher implements AutoCloseable {
 
-    /** The most events that wait for the listener. */
-    static final int MOST_WAITING = 1024;
+    /** The maximum number of events queued for the listener. */
+    static final int MAX_QUEUED_EVENTS = 1024;
 
-    /** Damage is reported once for each place, and for no more places than these. */
-    static final int MOST_PLACES = 1024;
+    /** Corruption is reported once per location, for at most this many locations. */
+    static final int MAX_CORRUPT_LOCATIONS = 1024;
 
     private final String store;
     private final StoreLog log;
@@ -43,31 +43,30 @@ public final class EventDispatcher implements AutoCloseable {
     private final Set<String> damaged = ConcurrentHashMap.newKeySet();
 
     /**
-     * For the store in a directory.
+     * Creates a dispatcher for the store in the given directory.
      *
-     * @param inline whether the listener is called on the thread of the event, which makes a simulation deterministic
+     * @param inline whether to call the listener on the reporting thread, for deterministic simulation
      */
     public EventDispatcher(Path store, StoreListener listener, boolean inline) {
         this.store = store.toString();
         this.log = new StoreLog(store);
         this.listener = listener;
-        this.worker = new Worker("stave-notify", new BackgroundErrorHandler(), inline, () -> Worker.NOT_BEFORE_WOKEN);
+        this.worker = new Worker("stave-notify", new BackgroundErrorHandler(), inline, () -> Worker.UNTIL_WOKEN);
     }
 
-    // ---- what happens in the store; any thread
+    // ---- store events; any thread
 
-    /** An open begins. Pass the result to {@link #opened} or {@link #notOpened}, on the same thread. */
+    /** Starts timing an open. Pass the result to {@link #opened} or {@link #notOpened} on the same thread. */
     public @Nullable Object beginOpen() {
         return JfrEvents.beginOpen();
     }
 
-    /** The store is open. */
     public void opened(@Nullable Object begun, RecoveryReport report) {
         JfrEvents.endOpen(begun, store, report, null);
         log.debug(report.describe(), null);
     }
 
-    /** The store could not be opened. */
+    /** Reports a failed open. */
     public void notOpened(@Nullable Object begun, Throwable failure) {
         JfrEvents.endOpen(begun, store, null, failure);
         if (failure instanceof CorruptionException damage) {
@@ -75,12 +74,12 @@ public final class EventDispatcher implements AutoCloseable {
         }
     }
 
-    /** A new segment is begun. Pass the result to {@link #rolled}, on the same thread. */
+    /** Starts timing a roll. Pass the result to {@link #rolled} on the same thread. */
     public @Nullable Object beginRoll() {
         return JfrEvents.beginRoll();
     }
 
-    /** A new segment is active, after {@code nanos} in which writes waited; the previous one, if any, is complete. */
+    /** Reports a new active segment, for which writes were blocked for {@code nanos}. Any previous one is complete. */
     public void rolled(
             @Nullable Object begun, String segment, @Nullable String previous, long previousLength, long nanos) {
         JfrEvents.endRoll(begun, store, segment, previous, previousLength);
@@ -89,12 +88,12 @@ public final class EventDispatcher implements AutoCloseable {
         }
     }
 
-    /** A merge begins. Pass the result to {@link #merged}, on the same thread. */
+    /** Starts timing a merge. Pass the result to {@link #merged} on the same thread. */
     public @Nullable Object beginMerge() {
         return JfrEvents.beginMerge();
     }
 
-    /** A merge has ended, early if there is a failure. */
+    /** Reports the end of a merge, which was cut short if {@code failure} is not null. */
     public void merged(@Nullable Object begun, boolean background, MergeReport report, @Nullable Throwable failure) {
         JfrEvents.endMerge(begun, store, background, report, failure);
         if (!report.isEmpty()) {
@@ -103,31 +102,31 @@ public final class EventDispatcher implements AutoCloseable {
     }
 
     /**
-     * A force begins, of a segment that is forced up to {@code from}. Pass the result to {@link #forced}, on the same
-     * thread.
+     * Starts timing the fsync of a segment that is synced up to offset {@code from}. Pass the result to {@link #forced}
+     * on the same thread.
      */
     public @Nullable Object beginForce(long from) {
         return JfrEvents.beginForce(from);
     }
 
-    /** A segment is forced up to {@code to}. */
+    /** Reports that a segment is synced up to offset {@code to}. */
     public void forced(@Nullable Object begun, String segment, long to) {
         JfrEvents.endForce(begun, store, segment, to);
     }
 
-    /** A call of the store begins. Pass the result to {@link #ended}, on the same thread. */
+    /** Starts timing an API call. Pass the result to {@link #ended} on the same thread. */
     public @Nullable Object beginOperation() {
         return JfrEvents.beginOperation();
     }
 
-    /** A call of the store has ended. */
+    /** Reports the end of an API call. */
     public void ended(@Nullable Object begun, String operation) {
         JfrEvents.endOperation(begun, store, operation);
     }
 
-    /** Reports data that does not verify, once for each place; returns its argument, to be thrown. */
+    /** Reports corruption, once per location. Returns its argument for the caller to throw. */
     public CorruptionException corruption(CorruptionException damage) {
-        if (damaged.size() < MOST_PLACES && damaged.add(damage.file() + '@' + damage.offset())) {
+        if (damaged.size() < MAX_CORRUPT_LOCATIONS && damaged.add(damage.file() + '@' + damage.offset())) {
             JfrEvents.corruption(store, damage);
             log.error(String.valueOf(damage.getMessage()), damage.getCause());
             enqueue(each -> each.corrupted(damage));
@@ -135,25 +134,25 @@ public final class EventDispatcher implements AutoCloseable {
         return damage;
     }
 
-    /** The first failure has stopped all writes (I8). */
+    /** Reports the fatal error that stopped all writes (I8). */
     public void stopped(Throwable failure) {
         JfrEvents.stop(store, failure);
         log.error(
-                "the store stops writing: " + failure
-                        + ". Reads go on; close the store, see to the disk, and open it again to recover.",
+                "the store has stopped writing: " + failure
+                        + ". Reads still work. To recover, close the store, check the disk, and open it again.",
                 failure);
         enqueue(each -> each.stopped(new StoreFailedException(failure)));
     }
 
-    /** The disk space has reached another level. */
+    /** Reports a change in the free space level. */
     public void room(DiskRoom room) {
         JfrEvents.lowDisk(store, room);
         if (room.level() == DiskRoom.Level.AMPLE) {
-            log.info("the disk has room again: puts may take " + room.spareBytes() + " bytes.");
+            log.info("disk space is sufficient again: " + room.spareBytes() + " bytes are available for puts.");
         } else {
             log.warn(
-                    "the disk is low: " + room.usableBytes() + " bytes are free, puts may take " + room.spareBytes()
-                            + " of them. Free some, or delete keys and merge.",
+                    "disk space is low: " + room.usableBytes() + " bytes are free, of which " + room.spareBytes()
+                            + " are available for puts. Free disk space, or delete keys and merge.",
                     null);
         }
         enqueue(each -> each.diskRoomChanged(room));
@@ -165,7 +164,7 @@ public final class EventDispatcher implements AutoCloseable {
         if (listener == StoreListener.NONE) {
             return;
         }
-        if (waiting.incrementAndGet() > MOST_WAITING) {
+        if (waiting.incrementAndGet() > MAX_QUEUED_EVENTS) {
             waiting.decrementAndGet();
             dropped.incrementAndGet();
             return;
@@ -173,8 +172,8 @@ public final class EventDispatcher implements AutoCloseable {
         try {
             worker.execute(() -> deliver(notice));
         } catch (Throwable e) {
-            // There is no memory for the thread. What is queued is delivered with the next event.
-            log.debug("no thread for the listener", e);
+            // The thread could not be started. The queue is delivered with the next event.
+            log.debug("could not start the listener thread", e);
         }
     }
 
@@ -184,25 +183,22 @@ public final class EventDispatcher implements AutoCloseable {
             notice.accept(listener);
         } catch (Throwable e) {
             log.warn(
-                    "the listener has thrown " + e
-                            + ", which does no harm here. Fix it: it may miss what it waits for.",
+                    "the listener threw " + e
+                            + ". The store is unaffected, but the listener may have missed this event.",
                     e);
         }
         int lost = dropped.getAndSet(0);
         if (lost > 0) {
-            log.warn(
-                    "the listener was too slow for " + lost
-                            + " notices, which it does not get. Have it hand work over.",
-                    null);
+            log.warn("the listener was too slow; dropped " + lost + " events. Move slow work to another thread.", null);
         }
     }
 
-    /** Whether the calling thread is the one that calls the listener. */
+    /** Whether the caller is the listener thread. */
     public boolean isCurrentThread() {
         return worker.isCurrentThread();
     }
 
-    /** Delivers all events that wait, and ends the thread. */
+    /** Delivers the queued events and stops the thread. */
     @Override
     public void close() {
         worker.close();

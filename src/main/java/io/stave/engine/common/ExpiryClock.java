@@ -12,12 +12,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time by which values expire, in epoch milliseconds. A value is visible while the time is before its expiry.
+ * The clock for expiry, in epoch milliseconds. A value is visible while the time is before its expiry.
  *
- * <p>There are two times. {@link #now()} is what the clock says, and decides what readers see; if it is wrong it can be
- * corrected, and nothing is lost. {@link #forDropping()} decides what is dropped for good. It does not follow a system
- * clock that is set ahead: it is never later than the time at the open plus the time that has passed since. A clock of
- * the user is always believed, and a {@link RetainingClock} may hold the dropping back.
+ * <p>It provides two times. {@link #now()} is the clock's reading and determines what readers see; if it is wrong,
+ * correcting it loses nothing. {@link #forDropping()} determines what is discarded permanently. To be safe against a
+ * system clock that jumps forward, it never exceeds the time at open plus the monotonic time elapsed since. A
+ * user-supplied clock is always trusted, and a {@link RetainingClock} can delay discarding.
  */
 public final class ExpiryClock {
 
@@ -30,7 +30,7 @@ public final class ExpiryClock {
     /**
      * Creates a clock that starts now.
      *
-     * @param guarded whether a jump ahead of {@code clock} is noticed by {@code nanos}, which nobody can set
+     * @param guarded whether to detect forward jumps of {@code clock} with the monotonic {@code nanos}
      */
     ExpiryClock(InstantSource clock, boolean guarded, LongSupplier nanos) {
         this.clock = clock;
@@ -40,23 +40,23 @@ public final class ExpiryClock {
         this.openedNanos = nanos.getAsLong();
     }
 
-    /** The clock of a store that is being opened. */
+    /** Creates the clock for a store that is being opened. */
     public static ExpiryClock of(InstantSource clock) {
         return new ExpiryClock(clock, isSystem(clock), System::nanoTime);
     }
 
-    /** Whether this is the clock of the system, in any zone. */
+    /** Whether this is the system clock, in any time zone. */
     static boolean isSystem(InstantSource clock) {
         return clock.equals(InstantSource.system())
                 || clock.getClass().equals(Clock.systemUTC().getClass());
     }
 
-    /** Whether {@link #forDropping} is guarded against jumps of the clock. */
+    /** Whether {@link #forDropping} is protected against clock jumps. */
     public boolean guarded() {
         return guarded;
     }
 
-    /** The time that decides whether values are visible. */
+    /** The time that determines whether values are visible. */
     public long now() {
         return clock.millis();
     }
@@ -66,29 +66,30 @@ public final class ExpiryClock {
         return expiry != RecordFormat.NO_EXPIRY && now() >= expiry;
     }
 
-    /** The time that decides whether values may be dropped; never later than {@link #now()}. */
+    /** The time that determines whether values may be discarded; never later than {@link #now()}. */
     public long forDropping() {
         long now = now();
         if (clock instanceof RetainingClock retaining) {
-            return Math.min(now, retaining.retainsAfter()); // read second, for it is lowered before the time goes on
+            return Math.min(
+                    now, retaining.retainsAfter()); // read second, because it is lowered before the time advances
         }
         return guarded
                 ? Math.min(now, openedMillis + TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong() - openedNanos))
                 : now;
     }
 
-    /** The expiry of a put with these options, or {@link RecordFormat#NO_EXPIRY}. */
+    /** Returns the expiry of a put with these options, or {@link RecordFormat#NO_EXPIRY}. */
     public long expiry(WriteOptions how) {
         return how.timeToLive() == null ? millis(how.expiry()) : expiry(how, now());
     }
 
-    /** The same, if the time to live begins at {@code from}. */
+    /** Returns the expiry of a put whose time to live starts at {@code from}. */
     public long expiry(WriteOptions how, long from) {
         Duration timeToLive = how.timeToLive();
         return timeToLive == null ? millis(how.expiry()) : storable(sum(from, ceil(timeToLive)));
     }
 
-    /** An instant as records store it, rounded down. Instants outside of that range are moved to its limits. */
+    /** Converts an instant to the stored expiry, rounding down and clamping to the representable range. */
     public static long millis(@Nullable Instant expiry) {
         if (expiry == null) {
             return RecordFormat.NO_EXPIRY;
@@ -100,12 +101,12 @@ public final class ExpiryClock {
         }
     }
 
-    /** The reverse of {@link #millis}. */
+    /** The inverse of {@link #millis}. */
     public static @Nullable Instant instant(long expiry) {
         return expiry == RecordFormat.NO_EXPIRY ? null : Instant.ofEpochMilli(expiry);
     }
 
-    /** 0 is taken, because it means that there is no expiry; the millisecond before it is used instead. */
+    /** Maps 0, which is reserved for "no expiry", to the millisecond before. */
     private static long storable(long millis) {
         return millis == RecordFormat.NO_EXPIRY ? -1 : millis;
     }
@@ -120,7 +121,7 @@ public final class ExpiryClock {
         }
     }
 
-    /** Adds a positive number; returns the largest number on overflow. */
+    /** Adds a positive number, saturating on overflow. */
     private static long sum(long any, long positive) {
         long sum = any + positive;
         return sum < any ? Long.MAX_VALUE : sum;

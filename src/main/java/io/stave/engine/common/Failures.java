@@ -9,22 +9,19 @@ import io.stave.engine.io.LockLostException;
 import io.stave.engine.io.NoSpaceException;
 import java.io.IOException;
 
-/**
- * Translates an {@link IOException} of the package {@code io.stave.engine.io} into the exception for the caller of the
- * store.
- */
+/** Translates {@link IOException}s from {@code io.stave.engine.io} into the exceptions of the public API. */
 public final class Failures {
 
     private static final String ADVICE =
-            " What was written is deleted again. Free disk space there, or choose another directory.";
+            " The partial output was deleted. Free disk space there, or choose another directory.";
 
     private Failures() {}
 
     /**
-     * A failed force stops the store (I8), and so does a lock that another process may have. A full disk is a
-     * {@link StoreFullException}. Anything else names what was being done.
+     * A failed fsync or a lost lock stops the store (I8). A full disk becomes a {@link StoreFullException}, and
+     * anything else an I/O exception that names the operation.
      *
-     * @param doing what was being done, as a clause: "appending to …"
+     * @param doing the operation, as a clause such as "appending to …"
      */
     public static StaveException translate(String doing, IOException e, BackgroundErrorHandler health) {
         if (e instanceof ForceFailedException || e instanceof LockLostException) {
@@ -33,7 +30,7 @@ public final class Failures {
         return e instanceof NoSpaceException ? new StoreFullException(doing, e) : other(doing, e);
     }
 
-    /** The same for work beside the store, whose failure leaves nothing behind. */
+    /** Translates a failure outside the store, in an operation that cleans up its partial output. */
     public static StaveException translate(String doing, IOException e) {
         return e instanceof NoSpaceException ? new StoreFullException(doing, ADVICE, e) : other(doing, e);
     }

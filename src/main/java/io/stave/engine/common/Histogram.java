@@ -5,8 +5,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts values that are not negative, in {@link Buckets}. Any thread may add, without a lock; a distribution read
- * meanwhile may lack the newest values.
+ * A lock-free histogram of non-negative values, using {@link Buckets}. A concurrent read may miss the latest samples.
  */
 public final class Histogram {
 
@@ -18,7 +17,6 @@ public final class Histogram {
         sum.add(value);
     }
 
-    /** Returns the distribution of the values so far. */
     public Distribution distribution() {
         double total = sum.sum();
         long[] now = new long[Buckets.COUNT];
@@ -37,7 +35,7 @@ public final class Histogram {
         return new Distribution(count, total / count, median, p99, Buckets.last(last));
     }
 
-    /** Returns the largest value of the bucket with the {@code rank}th smallest value. */
+    /** Returns the upper bound of the bucket that holds the {@code rank}th smallest value. */
     private static long upTo(long[] counts, long rank) {
         int i = 0;
         long seen = counts[0];

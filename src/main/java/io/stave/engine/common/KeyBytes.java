@@ -5,16 +5,16 @@ import io.stave.engine.keydir.Key;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** A key as a range of an array, checked for its length. */
+/** A key as a slice of an array, with its length validated. */
 public record KeyBytes(byte[] array, int offset, int length) implements Key {
 
-    /** The whole array. */
+    /** Wraps a whole array. */
     public static KeyBytes of(byte[] key) {
         checkLength(key.length);
         return new KeyBytes(key, 0, key.length);
     }
 
-    /** The bytes from position to limit: in place if the buffer is backed by an array, else a copy. */
+    /** Wraps the bytes from position to limit, copying them only if the buffer has no accessible array. */
     public static KeyBytes of(ByteBuffer key) {
         int length = key.remaining();
         checkLength(length);
@@ -26,7 +26,7 @@ public record KeyBytes(byte[] array, int offset, int length) implements Key {
         return new KeyBytes(copy, 0, length);
     }
 
-    /** Copies a key, for a caller that keeps it. */
+    /** Copies a key so that it can be retained. */
     public static KeyBytes copyOf(KeyBytes key) {
         return of(Arrays.copyOfRange(key.array, key.offset, key.offset + key.length));
     }
@@ -38,8 +38,7 @@ public record KeyBytes(byte[] array, int offset, int length) implements Key {
 
     private static void checkLength(int length) {
         if (length < 1 || length > Stave.MAX_KEY_LENGTH) {
-            throw new IllegalArgumentException(
-                    "a key has 1 to " + Stave.MAX_KEY_LENGTH + " bytes, this one has " + length);
+            throw new IllegalArgumentException("key must be 1 to " + Stave.MAX_KEY_LENGTH + " bytes, got " + length);
         }
     }
 }

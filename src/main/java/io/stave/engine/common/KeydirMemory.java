@@ -8,13 +8,13 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Allocates the tables of a keydir off the heap, and frees them when {@code retire} tells that no reader is left. */
+/** Allocates keydir tables off-heap, and frees them through {@code retire} once no reader is left. */
 public final class KeydirMemory implements TableMemory {
 
     private final StoreDirectory directory;
     private final Consumer<Runnable> retire;
 
-    // What frees each table. Guarded by this.
+    // The deallocator of each table. Guarded by this.
     private final Map<ByteBuffer, Runnable> tables = new IdentityHashMap<>();
 
     public KeydirMemory(StoreDirectory directory, Consumer<Runnable> retire) {
@@ -22,7 +22,7 @@ public final class KeydirMemory implements TableMemory {
         this.retire = retire;
     }
 
-    /** Without a lock, so that threads which fill a keydir together also touch its pages together. */
+    /** Not synchronized, so that threads loading a keydir can fault in its pages in parallel. */
     @Override
     public ByteBuffer allocate(int bytes) {
         Mapping mapping = directory.allocate(bytes);
@@ -44,7 +44,7 @@ public final class KeydirMemory implements TableMemory {
         }
     }
 
-    /** Frees all tables; the keydir must not be used any more. */
+    /** Frees all tables. The keydir must not be used afterwards. */
     public synchronized void close() {
         tables.values().forEach(Runnable::run);
         tables.clear();

@@ -2,7 +2,7 @@ package io.stave.engine.common;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** The time that passes, in nanoseconds, and sleep. Tests replace it. */
+/** A monotonic nanosecond clock that can also sleep. Replaced in tests. */
 public interface NanoClock {
     long nanos();
 

@@ -6,24 +6,24 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a task for each part of a list on several threads. */
+/** Runs a task for each element of a list, on several threads. */
 public final class Parallel {
 
     private Parallel() {}
 
-    /** The task for one part. */
+    /** The task for one element. */
     @FunctionalInterface
     public interface Task<T> {
         void run(T part) throws IOException;
     }
 
     /**
-     * Runs {@code task} for each part, on the calling thread and others, and returns when none of them is running any
-     * more. If there is no memory for more threads, fewer do it. After a failure no further part is begun.
+     * Runs {@code task} for each element on the calling thread and helper threads, and returns when all have stopped.
+     * Uses fewer threads if more cannot be created. No further element is started after a failure.
      *
-     * @param name the name of the other threads
-     * @param threads the most threads, the calling one included
-     * @throws IOException the first failure, as are unchecked exceptions; later ones are suppressed in it
+     * @param name the name of the helper threads
+     * @param threads the maximum number of threads, including the caller
+     * @throws IOException the first failure, with later ones suppressed; unchecked exceptions are treated the same way
      */
     public static <T> void forEach(String name, List<T> parts, int threads, Task<T> task) throws IOException {
         Work<T> work = new Work<>(parts, task);
@@ -44,15 +44,15 @@ public final class Parallel {
             for (int i = 0; i < others.length; i++) {
                 Thread thread = new Thread(work, name);
                 thread.setDaemon(true);
-                others[i] = thread; // before the start, so that each thread that was started is waited for
+                others[i] = thread; // before starting, so that every started thread is joined
                 thread.start();
             }
         } catch (OutOfMemoryError e) {
-            // There is no memory for another thread: those that run do its part.
+            // No memory for another thread. The running ones take over its share.
         }
     }
 
-    /** The loop of each thread: one part after the other, until there is none or one has failed. */
+    /** The loop of each thread: processes elements until none is left or one has failed. */
     private static final class Work<T> implements Runnable {
         private final List<T> parts;
         private final Task<T> task;
@@ -79,7 +79,7 @@ public final class Parallel {
             }
         }
 
-        /** If there is no memory to record another failure, the first one has to do. */
+        /** Drops the additional failure if there is no memory to record it. */
         private void suppress(Throwable other) {
             Throwable first = failure.get();
             try {

@@ -3,10 +3,7 @@ package io.stave.engine.common;
 import io.stave.RecoveryProgress;
 import io.stave.RecoveryProgress.Phase;
 
-/**
- * Sums up the bytes that several threads have processed in a phase of recovery, and calls the listener from one thread
- * at a time.
- */
+/** Aggregates recovery progress from several threads, and serializes the calls to the progress callback. */
 public final class ProgressMeter {
 
     private final RecoveryProgress listener;
@@ -20,7 +17,7 @@ public final class ProgressMeter {
         this.listener = listener;
     }
 
-    /** Begins a phase of {@code bytes} bytes. */
+    /** Starts a phase that will process {@code bytes} bytes. */
     public synchronized void begin(Phase next, long bytes) {
         phase = next;
         done = 0;
@@ -28,13 +25,12 @@ public final class ProgressMeter {
         listener.progress(phase, done, total);
     }
 
-    /** Another {@code bytes} were processed. */
+    /** Records that another {@code bytes} bytes were processed. */
     public synchronized void advance(long bytes) {
         done = Math.min(total, done + bytes);
         listener.progress(phase, done, total);
     }
 
-    /** Ends the phase. */
     public synchronized void end() {
         if (done < total || total == 0) {
             done = total;

@@ -1,31 +1,30 @@
 package io.stave.engine.common;
 
 /**
- * Two moving averages of how long reads take: while a merge works, and while none does. Only one read in 1,024 of each
- * thread is measured.
+ * Moving averages of read latency with and without a running merge, sampled on one in 1,024 reads per thread.
  *
- * <p>Readers never wait here (I11): the averages are volatile and updated without a lock, so one of two samples at the
- * same moment may be lost. Samples are rare enough for that, and for the cost of writing to a shared cache line.
+ * <p>Readers never block here (I11). The averages are volatile and updated without a lock, so one of two concurrent
+ * samples may be lost. Samples are rare enough that neither this nor the write to a shared cache line matters.
  */
 public final class ReadLatency {
 
-    /** The least number of samples for an average that means anything. */
-    private static final int ENOUGH = 16;
+    /** The minimum number of samples for a meaningful average. */
+    private static final int MIN_SAMPLES = 16;
 
-    /** A new sample moves the average by this part. */
-    private static final int WEIGHT = 16;
+    /** Each sample moves the average by 1/N of the difference. */
+    private static final int SMOOTHING = 16;
 
-    /** Longer samples, after a pause of the JVM perhaps, count as so many times the average. */
-    private static final int OUTLIER = 16;
+    /** Samples are capped at this multiple of the average, to limit the effect of JVM pauses. */
+    private static final int MAX_OUTLIER_FACTOR = 16;
 
     private final Average quiet = new Average();
     private final Average busy = new Average();
     private volatile boolean merging;
 
-    /** The number of samples taken while a merge worked, or slightly less. */
+    /** The number of samples taken during merges; may slightly undercount. */
     private volatile long busySamples;
 
-    /** Updated without a lock, on purpose. */
+    /** Deliberately updated without a lock. */
     private static final class Average {
         private volatile double nanos;
         private volatile int count;
@@ -33,16 +32,16 @@ public final class ReadLatency {
         public void add(long sample) {
             double average = nanos;
             int n = count;
-            if (n < ENOUGH) {
+            if (n < MIN_SAMPLES) {
                 nanos = (average * n + sample) / (n + 1);
                 count = n + 1;
             } else {
-                nanos = average + (Math.min(sample, OUTLIER * average) - average) / WEIGHT;
+                nanos = average + (Math.min(sample, MAX_OUTLIER_FACTOR * average) - average) / SMOOTHING;
             }
         }
     }
 
-    /** A read took {@code nanos}. */
+    /** Records the latency of a read. */
     public void add(long nanos) {
         if (merging) {
             busy.add(nanos);
@@ -52,19 +51,19 @@ public final class ReadLatency {
         }
     }
 
-    /** About how many reads were measured while a merge worked. */
+    /** The approximate number of samples taken during merges. */
     public long busySamples() {
         return busySamples;
     }
 
-    /** Whether a merge works from now on. */
+    /** Sets whether a merge is running. */
     public void merging(boolean now) {
         merging = now;
     }
 
-    /** How many times longer reads take while a merge works; 1 if that is not known. */
+    /** The factor by which merges increase read latency, or 1 if unknown. */
     public double slowdown() {
-        if (quiet.count < ENOUGH || busy.count < ENOUGH || quiet.nanos <= 0) {
+        if (quiet.count < MIN_SAMPLES || busy.count < MIN_SAMPLES || quiet.nanos <= 0) {
             return 1;
         }
         return busy.nanos / quiet.nanos;

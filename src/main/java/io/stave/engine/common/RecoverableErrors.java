@@ -8,32 +8,32 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Failures that are undone, are tried again, and end by themselves: a full disk, no file descriptors, no memory for a
- * mapping. Each kind of work is logged once when it begins to fail and once when it succeeds again, and
- * {@code health()} reports it meanwhile.
+ * Tracks transient failures that are rolled back and retried, such as a full disk, no free file descriptors, or no
+ * memory for a mapping. Each kind of work is logged once when it starts failing and once when it recovers, and is
+ * reported by {@code health()} in between.
  *
- * <p>Any thread may call it. While nothing fails, {@link #succeeded} costs one volatile read.
+ * <p>Thread-safe. While nothing is failing, {@link #succeeded} costs one volatile read.
  */
 public final class RecoverableErrors {
 
-    /** Work that can fail and succeed later, the most important first. */
+    /** Kinds of work that can fail transiently, most important first. */
     public enum Work {
-        /** Puts and deletes, for other reasons than a full disk, which {@code DiskSpace} reports. */
+        /** Puts and deletes, except for a full disk, which {@code DiskSpace} reports. */
         WRITES(
                 "writes fail",
-                "What they wrote is undone, and they are tried as ever; see to it",
+                "Failed writes are rolled back and new ones are still attempted; fix the cause",
                 "writes succeed again"),
         SEALS(
                 "complete segments cannot be sealed",
-                "They are tried again with the next one; see whether the disk is full",
+                "Sealing is retried with the next segment; check whether the disk is full",
                 "complete segments are sealed again"),
         MERGES(
                 "merging in the background failed",
-                "It is tried again; until then garbage stays, so see to the disk",
+                "It will be retried, and no space is reclaimed until then; check the disk",
                 "merging in the background works again"),
         HINTS(
                 "hints cannot be written",
-                "Nothing is lost, but the next open has to read those segments; see whether the disk is full",
+                "Nothing is lost, but the next open has to scan those segments; check whether the disk is full",
                 "hints are written again"),
         STATS(
                 "STATS cannot be written",
@@ -51,10 +51,10 @@ public final class RecoverableErrors {
         }
     }
 
-    /** The least time between two log messages about the same work, if it fails and succeeds by turns. */
+    /** The minimum interval between log messages for work that is flapping. */
     private static final long QUIET_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** How long a failure counts as the present state if the work is not tried again. */
+    /** How long a failure is considered current if the work is not retried. */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final @Nullable StoreLog log;
@@ -64,18 +64,17 @@ public final class RecoverableErrors {
     private final Map<Work, Failing> failing = new EnumMap<>(Work.class);
     private final Map<Work, Long> logged = new EnumMap<>(Work.class);
 
-    /** Whether anything fails. */
+    /** Whether any work is failing. */
     private volatile boolean any;
 
     private record Failing(String message, long latest, boolean logged) {}
 
-    /** Logs to {@code log}, if there is one. */
     RecoverableErrors(@Nullable StoreLog log, NanoClock clock) {
         this.log = log;
         this.clock = clock;
     }
 
-    /** Work has failed, left nothing behind, and will be tried again. */
+    /** Records that work has failed, was rolled back, and will be retried. */
     public synchronized void failed(Work work, Throwable cause) {
         String message = work.begins + ": " + cause + ". " + work.advice + ".";
         long now = clock.nanos();
@@ -95,7 +94,6 @@ public final class RecoverableErrors {
         }
     }
 
-    /** Work has succeeded. */
     public void succeeded(Work work) {
         if (any) {
             ended(work);
@@ -110,13 +108,13 @@ public final class RecoverableErrors {
         }
     }
 
-    /** Whether this work failed lately and has not succeeded since. */
+    /** Whether this work failed recently and has not succeeded since. */
     public synchronized boolean failing(Work work) {
         Failing now = failing.get(work);
         return now != null && clock.nanos() - now.latest < RECENT_NANOS;
     }
 
-    /** Returns a message for each kind of work that failed when it was tried last, the most important first. */
+    /** Returns a message for each kind of work whose last attempt failed, most important first. */
     public synchronized List<String> messages() {
         List<String> messages = new ArrayList<>();
         failing.values().forEach(each -> messages.add(each.message));

@@ -6,14 +6,14 @@ import java.time.ZoneId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of one store: the platform's logger {@code io.stave}, with the directory of the store in front of each
- * message. A message says what has happened and, from a warning on, what to do.
+ * Logs to the platform logger {@code io.stave}, prefixing each message with the store's directory. Messages say what
+ * happened; warnings and errors also say what to do.
  */
 public final class StoreLog {
 
     /**
-     * Created at the first open although that takes a while, because a process that has run out of file descriptors
-     * could not create it.
+     * Created eagerly at the first open, although that is slow, because it cannot be created once the process has run
+     * out of file descriptors.
      */
     private static final System.Logger LOG = System.getLogger("io.stave");
 
@@ -24,29 +24,27 @@ public final class StoreLog {
     }
 
     /**
-     * Makes the platform load what the first line of a log needs. It writes the date, and could not do so later if
-     * there were no file descriptor for the file of time zones. This takes some 20 ms, so no open waits for it.
+     * Preloads what the first log line needs. Formatting its date opens the time zone database, which would fail once
+     * file descriptors have run out. This takes about 20 ms, so it is kept off the open path.
      */
     public static void prepare() {
         boolean unused = LOG.isLoggable(Level.WARNING) && ZoneId.systemDefault().getRules() != null;
     }
 
-    /** Something is lost or has stopped until somebody acts. */
+    /** Logs data loss, or a failure that needs operator action. */
     public void error(String message, @Nullable Throwable cause) {
         log(Level.ERROR, message, cause);
     }
 
-    /** Something has gone wrong, and the store goes on as well as it can. */
+    /** Logs a problem that the store can continue despite. */
     public void warn(String message, @Nullable Throwable cause) {
         log(Level.WARNING, message, cause);
     }
 
-    /** An operator may want to know this. */
     public void info(String message) {
         log(Level.INFO, message, null);
     }
 
-    /** Only a developer wants to know this. */
     public void debug(String message, @Nullable Throwable cause) {
         log(Level.DEBUG, message, cause);
     }
@@ -57,7 +55,7 @@ public final class StoreLog {
                 LOG.log(level, store + ": " + message, cause);
             }
         } catch (Throwable e) {
-            // A log may fail for want of memory or file descriptors. The store goes on.
+            // Logging can fail for lack of memory or file descriptors. That must not affect the store.
         }
     }
 }

@@ -11,13 +11,13 @@ import org.agrona.concurrent.IdleStrategy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A background thread of the store. It runs tasks in the order given, and calls a duty of its own in between. The
- * thread is a daemon and starts with the first task.
+ * A background thread that runs tasks in submission order and calls a recurring duty between them. The thread is a
+ * daemon and starts on first use.
  */
 public final class Worker implements Executor, AutoCloseable {
 
-    /** Returned by a duty that need not be called again before the next {@link #wake}. */
-    public static final long NOT_BEFORE_WOKEN = Long.MAX_VALUE;
+    /** Returned by a duty that does not need to run again until the next {@link #wake}. */
+    public static final long UNTIL_WOKEN = Long.MAX_VALUE;
 
     private final String name;
     private final LongSupplier duty;
@@ -36,8 +36,8 @@ public final class Worker implements Executor, AutoCloseable {
     /**
      * Creates a worker.
      *
-     * @param inline whether tasks and duty run on the calling thread instead, which makes a simulation deterministic
-     * @param duty returns the nanoseconds after which to call it again
+     * @param inline whether to run tasks and the duty on the calling thread, for deterministic simulation
+     * @param duty recurring work; returns the delay in nanoseconds until its next run
      */
     public Worker(String name, BackgroundErrorHandler health, boolean inline, LongSupplier duty) {
         this.name = name;
@@ -57,7 +57,7 @@ public final class Worker implements Executor, AutoCloseable {
         wake();
     }
 
-    /** Has the duty called soon. */
+    /** Schedules the duty to run soon. */
     public void wake() {
         Thread running = thread;
         if (inline) {
@@ -78,8 +78,8 @@ public final class Worker implements Executor, AutoCloseable {
     }
 
     /**
-     * Starts the thread if it does not run yet, without waking it. If there is no memory for a thread this throws, and
-     * the next call tries again.
+     * Starts the thread if necessary, without waking it. Throws if there is no memory for a thread; the next call
+     * retries.
      */
     public void start() {
         if (!started) {
@@ -102,7 +102,7 @@ public final class Worker implements Executor, AutoCloseable {
         LockSupport.unpark(thread);
     }
 
-    /** Ignores the exception by which an agent ends. */
+    /** Ignores the exception that an agent throws to terminate normally. */
     private void failed(Throwable failure) {
         if (!(failure instanceof AgentTerminationException)) {
             health.fail(failure);
@@ -116,7 +116,7 @@ public final class Worker implements Executor, AutoCloseable {
         return created;
     }
 
-    /** Runs all remaining tasks and ends the thread. If the worker's own thread calls this, it ends later. */
+    /** Runs the remaining tasks and stops the thread. When called on that thread, returns without waiting. */
     @Override
     public void close() {
         AgentRunner started;
@@ -134,7 +134,7 @@ public final class Worker implements Executor, AutoCloseable {
         }
     }
 
-    /** Waits until a thread has ended, if there is one and it was started. */
+    /** Joins a thread, unless it is null or was never started. */
     public static void joinUninterruptibly(@Nullable Thread ending) {
         boolean interrupted = false;
         while (ending != null && ending.isAlive()) {
@@ -150,21 +150,21 @@ public final class Worker implements Executor, AutoCloseable {
     }
 
     /**
-     * The agent and its idle strategy: sleeps until it is woken or the duty is due.
+     * The agent and its idle strategy, which parks until it is woken or the duty is due.
      *
-     * <p>An {@code AgentRunner} ends when the agent throws an error, or when an interrupt finds it idle. Neither may
-     * end this thread, because others wait for it. So an error stops the store instead, and an interrupt, which the
-     * callback of a user may leave behind, is ignored (I13).
+     * <p>An {@code AgentRunner} terminates if the agent throws an error or is interrupted while idle, but other threads
+     * depend on this one. An error therefore stops the store instead, and interrupts, which user callbacks can leave
+     * behind, are ignored (I13).
      */
     private final class Loop implements Agent, IdleStrategy {
 
         private long sleep;
 
-        /** Always claims to have worked, because the runner checks for interrupts only when the agent is idle. */
+        /** Always reports work done, because the runner checks for interrupts only when the agent is idle. */
         @Override
         public int doWork() {
             Runnable task = tasks.poll();
-            sleep = task == null ? NOT_BEFORE_WOKEN : 0;
+            sleep = task == null ? UNTIL_WOKEN : 0;
             try {
                 if (task == null) {
                     sleep = duty.getAsLong();
@@ -192,7 +192,7 @@ public final class Worker implements Executor, AutoCloseable {
             if (!tasks.isEmpty() || closing) {
                 return;
             }
-            if (sleep == NOT_BEFORE_WOKEN) {
+            if (sleep == UNTIL_WOKEN) {
                 LockSupport.park(Worker.this);
             } else if (sleep > 0) {
                 LockSupport.parkNanos(Worker.this, sleep);

@@ -1,7 +1,4 @@
-/**
- * What every package of the engine stands on and that knows nothing of a store: its health, its threads, clocks,
- * counters, memory for tables.
- */
+/** Utilities shared by all engine packages: error handling, events, threads, clocks, counters and table memory. */
 @NullMarked
 package io.stave.engine.common;
 

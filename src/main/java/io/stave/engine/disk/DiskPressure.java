@@ -1,6 +1,8 @@
 package io.stave.engine.disk;
 
-/** What is refused for want of disk space, or will be soon. If deletes are, only a merge can make space. */
+/**
+ * Which writes are rejected, or soon will be, for lack of disk space. Once deletes are, only a merge can free space.
+ */
 public enum DiskPressure {
     NONE,
     OF_PUTS,

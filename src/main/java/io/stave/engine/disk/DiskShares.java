@@ -5,87 +5,87 @@ import io.stave.engine.format.segment.Segment;
 import io.stave.engine.segments.LiveSegments;
 
 /**
- * The parts of the disk that are kept free, in bytes; {@link DiskSpace} says why.
+ * The amounts of disk space that are kept free, in bytes. {@link DiskSpace} explains why.
  *
- * @param merge for the copies of a merge, their hint and a MANIFEST
+ * @param merge for a merge's output, its hint and a MANIFEST
  * @param deletes for tombstones
- * @param hints for hints that are still to be written
- * @param hintUnderWay for the hint of a sealed segment that is being written
- * @param margin for blocks that are not full, and for the STATS file
+ * @param hints for hints that have yet to be written
+ * @param hintUnderWay for the hint that is being written for a sealed segment
+ * @param margin for partially filled blocks and the STATS file
  */
 record DiskShares(long merge, long deletes, long hints, long hintUnderWay, long margin) {
 
-    /** This part of the copies is kept in addition, for their hint and for records that turn out to be longer. */
+    /** An extra 1/N of the merge output is reserved for its hint and for records that turn out to be longer. */
     static final int HINT_SHARE = 4;
 
-    /** Merge and deletes together get at most this part of the volume. */
+    /** Merges and deletes together get at most 1/N of the volume. */
     private static final int VOLUME_SHARES = 8;
 
     /**
-     * Deletes get this part of a segment's length, or {@link #DELETES} if that is more, but at most this part of what
-     * both get.
+     * Deletes get 1/N of a segment's length or {@link #MIN_DELETE_BYTES}, whichever is more, but at most 1/N of the
+     * combined maximum.
      */
     private static final int DELETES_SHARE = 4;
 
-    private static final long DELETES = 128 << 10;
+    private static final long MIN_DELETE_BYTES = 128 << 10;
 
     private static final long MARGIN = 64 << 10;
     private static final int MARGIN_VOLUME_SHARES = 64;
 
     /**
-     * For blocks that are not full, in the three files that a merge writes and in one more. As much is kept for other
+     * For partially filled blocks in the three files that a merge writes, plus one. The same amount is kept for other
      * files.
      */
     private static final long SLACK = 4 * 4096;
 
     private static final int SLACK_VOLUME_SHARES = 256;
 
-    /** The shares of a store with these segments, while a round of a merge may be running. */
+    /** Computes the shares for a store with these segments, allowing for a running merge round. */
     static DiskShares of(
             LiveSegments segments, SegmentSizing sizing, long volume, MergeSpace round, long hintUnderWay) {
         long length = sizing.now();
         long most = volume / VOLUME_SHARES;
-        long deletes = Math.min(Math.max(length / DELETES_SHARE, DELETES), most / DELETES_SHARE);
+        long deletes = Math.min(Math.max(length / DELETES_SHARE, MIN_DELETE_BYTES), most / DELETES_SHARE);
         long copies = length;
         long hints = 0;
         for (Segment segment : segments.list()) {
-            copies = Math.max(copies, MergeSpace.mostToCopy(segment));
+            copies = Math.max(copies, MergeSpace.maxBytesToCopy(segment));
             hints += segment.hintBytes();
         }
-        long merge = copies + copies / HINT_SHARE + besideCopies(segments, volume) + slack(volume);
+        long merge = copies + copies / HINT_SHARE + mergeOverhead(segments, volume) + slack(volume);
         return new DiskShares(
-                Math.max(0, Math.min(merge, most - deletes) - round.lent()) + round.onItsWay(),
+                Math.max(0, Math.min(merge, most - deletes) - round.lent()) + round.pendingBytes(),
                 deletes,
                 hints,
                 hintUnderWay,
                 Math.min(MARGIN, volume / MARGIN_VOLUME_SHARES));
     }
 
-    /** What a merge needs in addition to its copies and their hint. */
-    static long besideCopies(LiveSegments segments, long volume) {
+    /** The space a merge needs in addition to its output and hint. */
+    static long mergeOverhead(LiveSegments segments, long volume) {
         return ManifestFile.length(segments.list().size() + 1) + slack(volume);
     }
 
-    /** For blocks that are not full. */
+    /** The allowance for partially filled blocks. */
     static long slack(long volume) {
         return Math.min(SLACK, volume / SLACK_VOLUME_SHARES);
     }
 
-    /** The length of the file {@code RESERVE}. */
+    /** The target length of the {@code RESERVE} file. */
     long reserve() {
         return merge + deletes;
     }
 
     /** The bytes that puts must leave free. */
-    long fromPuts() {
+    long floorForPuts() {
         return merge + deletes + hints + margin;
     }
 
     /**
-     * The bytes that deletes must leave free. If others have taken the space for hints, deletes still get half of their
-     * own share.
+     * The bytes that deletes must leave free. If other processes have used the space for hints, deletes still get half
+     * of their share.
      */
-    long fromDeletes() {
+    long floorForDeletes() {
         return merge + Math.max(hintUnderWay, Math.min(hints, deletes / 2));
     }
 }

@@ -11,40 +11,39 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Keeps disk space free for merges and deletes, so that a full store can be emptied (I8).
+ * Disk space admission control. Keeps headroom for merges and deletes, so that a full store can always be emptied (I8).
  *
  * <pre>
- *   free, and in RESERVE   |---- a merge ----|-- deletes --|-- hints to come --|-- margin --|-------- puts --------|
+ *   free, and in RESERVE   |----- merge -----|-- deletes --|-- pending hints --|-- margin --|-------- puts --------|
  *   puts may use                                                                            ^ down to here
- *   deletes, and hints                       ^ down to here
+ *   deletes and hints                        ^ down to here
  *   merges, MANIFESTs      ^ all of it
  * </pre>
  *
  * <ul>
- *   <li><i>A merge</i> needs space for its copies, their hint and a MANIFEST before it can delete an input: enough for
- *       one new segment, or for the longest one there is.
- *   <li><i>Deletes</i> write tombstones, whose hints are as long as they are. Space comes back only with the next
- *       merge.
- *   <li><i>Hints</i> of unsealed segments are written later than the records, and so are those that an open found
- *       missing.
- *   <li><i>The margin</i> is for blocks that are not full, and for the STATS file.
+ *   <li><i>A merge</i> must write its output, a hint and a MANIFEST before it can delete an input. It needs room for
+ *       one new segment, or for the longest existing one.
+ *   <li><i>Deletes</i> write tombstones, plus hint entries of the same size, and free nothing until the next merge.
+ *   <li><i>Hints</i> for unsealed segments, and those found missing at open, are written after their records.
+ *   <li><i>The margin</i> covers partially filled blocks and the STATS file.
  * </ul>
  *
- * <p>Others can take space that is merely left free. So when the disk is nearly full, a file ({@link Reserve}) holds
- * the first two. It is cut when its space is needed, and extended again after the merge.
+ * <p>Other processes can use up space that is merely left free, so on a nearly full disk a ballast file
+ * ({@link Reserve}) holds the first two shares. It is truncated when its space is needed and regrown after the merge.
  *
- * <p>Asking the file system at each append would cost a system call. So an answer serves for appends up to half of what
- * it left to spend.
+ * <p>To avoid a system call per append, one free space reading is reused until half of the spendable space is gone.
  *
- * <p>Used by the leader of the write path, except where it says otherwise.
+ * <p>Write leader only, unless noted otherwise.
  */
 public final class DiskSpace {
 
-    /** Puts are slowed down, and merges hurry, when space for so many segments is left. */
-    private static final int NEAR = 2;
+    /** Puts are throttled and merges take priority when there is room for fewer than this many segments. */
+    private static final int LOW_SPACE_SEGMENTS = 2;
 
-    /** The file exists while less than so many times its length is free. It is deleted when twice as much is. */
-    private static final int TIGHT = 32;
+    /**
+     * The reserve file is created when free space falls below this multiple of its length, and deleted at twice that.
+     */
+    private static final int TIGHT_FACTOR = 32;
 
     private final StoreDirectory directory;
     private final LiveSegments segments;
@@ -55,34 +54,36 @@ public final class DiskSpace {
     private final StoreLog log;
     private final MergeSpace round;
 
-    /** Bytes that may be appended before the file system is asked again. */
+    /** Bytes that may be appended before free space is checked again. */
     private long credit;
 
-    /** Bytes that puts may still use, as far as is known. */
+    /** Estimated bytes still available to puts. */
     private long left = Long.MAX_VALUE;
 
-    /** Puts are slowed down when less is left. */
+    /** The threshold below which puts are throttled. */
     private long near;
 
-    /** Whether the last append was refused. Then puts are refused before they join a group, which may have deletes. */
+    /**
+     * Whether the last append was rejected. If so, puts are rejected before they join a group that may contain deletes.
+     */
     private volatile boolean low;
 
-    /** Whether the file was cut and has not got its full length again. */
+    /** Whether the reserve file was truncated and has not been fully regrown. */
     private volatile boolean lent;
 
-    /** The level that was reported last. */
+    /** The most recently reported level. */
     private final AtomicReference<DiskRoom.Level> reportedLevel = new AtomicReference<>(DiskRoom.Level.AMPLE);
 
-    /** The length of the hint that is being written, of a sealed segment. */
+    /** The length of the hint that is being written for a sealed segment. */
     private volatile long hintUnderWay;
 
-    /** The least free space seen, including what the file system keeps for root. */
+    /** The lowest free space observed, including the blocks reserved for root. */
     private final AtomicLong leastFree = new AtomicLong(Long.MAX_VALUE);
 
     /**
-     * Creates it; nothing is asked or taken yet.
+     * Creates an instance without touching the file system.
      *
-     * @param refusal run when an append is refused, because a merge may help
+     * @param refusal run when an append is rejected, since a merge may help
      */
     public DiskSpace(
             StoreDirectory directory,
@@ -105,16 +106,15 @@ public final class DiskSpace {
         return DiskShares.of(segments, sizing, file.volumeBytes(), round, hintUnderWay);
     }
 
-    /** The space of the running round of a merge. */
+    /** The space accounting of the running merge round. */
     public MergeSpace round() {
         return round;
     }
 
     /**
-     * Throws if there is no space for an append of {@code bytes}; if {@code urgent}, it may use what is kept for
-     * deletes.
+     * Throws if there is no space to append {@code bytes}. An {@code urgent} append may use the share for deletes.
      *
-     * @param hint the bytes that it adds to the hint of its segment
+     * @param hint the bytes that the append adds to its segment's hint
      */
     public void admit(long bytes, long hint, boolean urgent) throws IOException {
         long needed = bytes + hint;
@@ -125,8 +125,8 @@ public final class DiskSpace {
         }
         DiskShares shares = shares();
         long all = file.all();
-        long spendable = all - shares.fromPuts();
-        near = NEAR * sizing.now();
+        long spendable = all - shares.floorForPuts();
+        near = LOW_SPACE_SEGMENTS * sizing.now();
         left = Math.max(0, spendable - needed);
         credit = left / 2;
         if (left < near || reportedLevel.get() != DiskRoom.Level.AMPLE) {
@@ -134,7 +134,7 @@ public final class DiskSpace {
         }
         if (needed > spendable) {
             low = true;
-            spendable = urgent ? all + forRoot() - shares.fromDeletes() : spendable;
+            spendable = urgent ? all + rootReservedBytes() - shares.floorForDeletes() : spendable;
         }
         if (needed > spendable) {
             spendable = settled(urgent);
@@ -146,43 +146,45 @@ public final class DiskSpace {
         makeRoom(bytes);
     }
 
-    /** Returns what may be spent, after waiting for a file that is just being deleted. */
+    /** Returns the spendable bytes, after waiting for any file deletion in progress. */
     private long settled(boolean urgent) throws IOException {
         synchronized (round.deleting) {
             synchronized (round) {
                 DiskShares shares = shares();
-                return urgent ? file.all() + forRoot() - shares.fromDeletes() : file.all() - shares.fromPuts();
+                return urgent
+                        ? file.all() + rootReservedBytes() - shares.floorForDeletes()
+                        : file.all() - shares.floorForPuts();
             }
         }
     }
 
     /**
-     * Returns what merges and deletes may use in addition to the usable space, if the store runs as root: what the file
-     * system keeps for root. Without it a store could not be emptied after others have used that up too. No file system
-     * tells how much of it is free, but what was released since the least was seen certainly is.
+     * Returns the root-reserved space that merges and deletes can use in addition, if the store runs as root. Without
+     * it, the store could not be emptied after other processes have exhausted those blocks too. File systems do not
+     * report how many of them are free, but whatever was released since the observed minimum certainly is.
      */
-    private long forRoot() throws IOException {
+    private long rootReservedBytes() throws IOException {
         long free = directory.freeBytes();
         long least = leastFree.accumulateAndGet(free, Math::min);
         return Math.max(0, free - least - directory.usableBytes());
     }
 
-    /** An append that was admitted has found no space, because others have taken it. */
+    /** Records that an admitted append ran out of space because another process used it. */
     public void refused() {
         credit = 0;
         low = true;
         refusal.run();
     }
 
-    /** How near puts are to being refused, as far as is known: 0 if more than two segments fit, 1 if nothing does. */
+    /** How close puts are to being rejected: from 0 with room for two segments, to 1 with no room. */
     public double fullness() {
         return left >= near ? 0 : 1 - (double) left / near;
     }
 
-    /** Throws if an append was refused lately and a put of {@code bytes} would be too. Any thread. */
+    /** Throws if an append was recently rejected and a put of {@code bytes} would be too. Thread-safe. */
     public void checkPut(long bytes) throws IOException {
         if (low) {
-            long spendable = file.all() - shares().fromPuts();
+            long spendable = file.all() - shares().floorForPuts();
             if (bytes > spendable) {
                 throw full(bytes, spendable);
             }
@@ -190,13 +192,13 @@ public final class DiskSpace {
         }
     }
 
-    /** Throws if there is no space for {@code bytes} of a blob. Any thread. */
+    /** Throws if there is no space for {@code bytes} of a blob. Thread-safe. */
     public void checkFile(long bytes) throws IOException {
         DiskShares shares = shares();
         long all = file.all();
-        // The log may not ask for long, because its records only refer to such files.
+        // Blob references are tiny, so the log may not check free space for a long time.
         report(shares, all);
-        long forFiles = all - shares.fromPuts();
+        long forFiles = all - shares.floorForPuts();
         if (bytes > forFiles) {
             refusal.run();
             throw full(bytes, forFiles);
@@ -207,23 +209,25 @@ public final class DiskSpace {
         return new StoreFullException(directory.path().toString(), bytes, Math.max(0, spendable));
     }
 
-    // ---- Any thread may call what follows.
+    // ---- The methods below may be called from any thread.
 
-    /** Returns what is refused, or will be soon. */
+    /** Returns which writes are rejected, or soon will be. */
     public DiskPressure pressure() throws IOException {
-        return pressure(shares(), file.all(), forRoot());
+        return pressure(shares(), file.all(), rootReservedBytes());
     }
 
     private DiskPressure pressure(DiskShares shares, long all, long forRoot) {
-        if (all + forRoot - shares.fromDeletes() < shares.deletes() / 2) {
+        if (all + forRoot - shares.floorForDeletes() < shares.deletes() / 2) {
             return DiskPressure.OF_DELETES;
         }
-        return all - shares.fromPuts() < NEAR * sizing.now() ? DiskPressure.OF_PUTS : DiskPressure.NONE;
+        return all - shares.floorForPuts() < LOW_SPACE_SEGMENTS * sizing.now()
+                ? DiskPressure.OF_PUTS
+                : DiskPressure.NONE;
     }
 
     /**
-     * Returns the same in figures, for the user. Does not wait for changes of the file, so it may miss space that is
-     * just being moved.
+     * Returns the free space for the public API. It does not wait for the reserve file to be resized, so it may miss
+     * space that is in transit.
      */
     public DiskRoom room() throws IOException {
         DiskShares shares = shares();
@@ -232,42 +236,43 @@ public final class DiskSpace {
 
     private DiskRoom room(DiskShares shares, long all) throws IOException {
         DiskRoom.Level level =
-                switch (pressure(shares, all, forRoot())) {
+                switch (pressure(shares, all, rootReservedBytes())) {
                     case NONE -> DiskRoom.Level.AMPLE;
                     case OF_PUTS -> DiskRoom.Level.LOW;
                     case OF_DELETES -> DiskRoom.Level.EXHAUSTED;
                 };
-        return new DiskRoom(level, Math.max(0, all - file.bytes()), Math.max(0, all - shares.fromPuts()));
+        return new DiskRoom(level, Math.max(0, all - file.bytes()), Math.max(0, all - shares.floorForPuts()));
     }
 
     /**
-     * Reports a level that is worse than the last one reported. An ample one is reported only with half as much space
-     * again, so that reports do not alternate.
+     * Reports a level that is worse than the last one. For hysteresis, recovery is reported only at 1.5 times the
+     * threshold.
      */
     private void report(DiskShares shares, long all) throws IOException {
         DiskRoom room = room(shares, all);
         DiskRoom.Level before = reportedLevel.get();
         boolean news = room.level() == DiskRoom.Level.AMPLE
-                ? room.spareBytes() >= NEAR * sizing.now() * 3 / 2
+                ? room.spareBytes() >= LOW_SPACE_SEGMENTS * sizing.now() * 3 / 2
                 : room.level().compareTo(before) > 0;
         if (news && reportedLevel.compareAndSet(before, room.level()) && room.level() != before) {
             events.room(room);
         }
     }
 
-    /** The bytes that the copies of a merge may take, without their hint and the MANIFEST. */
+    /** The bytes available for a merge's output, after allowing for its hint and the MANIFEST. */
     public long roomForCopies() throws IOException {
-        long room = Math.max(0, file.all() + forRoot() - DiskShares.besideCopies(segments, file.volumeBytes()));
+        long room =
+                Math.max(0, file.all() + rootReservedBytes() - DiskShares.mergeOverhead(segments, file.volumeBytes()));
         return room - room / (DiskShares.HINT_SHARE + 1);
     }
 
     /**
-     * Makes space for the hint of a segment that is being sealed, and keeps it until {@link #hintEnded}. Returns false
-     * if that would take what is kept for a merge. One at a time.
+     * Reserves space for the hint of a segment being sealed, until {@link #hintEnded}. Returns false if that would use
+     * the merge share. Only one hint may be pending at a time.
      */
     public boolean makeRoomForHint(long bytes) throws IOException {
-        hintUnderWay = bytes; // first, or deletes could take the same space
-        boolean fits = file.all() + forRoot() - bytes >= shares().merge();
+        hintUnderWay = bytes; // first, or deletes could claim the same space
+        boolean fits = file.all() + rootReservedBytes() - bytes >= shares().merge();
         if (fits) {
             makeRoom(bytes);
         }
@@ -275,38 +280,38 @@ public final class DiskSpace {
     }
 
     /**
-     * The same for a hint that an open found missing. Its space is already kept free, unless the store was opened on a
-     * fuller disk. So it fits if everything that puts must leave is free, except the margin.
+     * Reserves space for a hint found missing at open. Its space is normally kept free already, unless the disk was
+     * fuller at open. It fits if all shares except the margin are available.
      */
     public boolean makeRoomForMissingHint(long bytes) throws IOException {
         hintUnderWay = bytes;
         DiskShares shares = shares();
-        return file.all() >= shares.fromPuts() - shares.margin();
+        return file.all() >= shares.floorForPuts() - shares.margin();
     }
 
-    /** The hint is written, or will not be. */
+    /** Releases the reservation for a hint that was written or abandoned. */
     public void hintEnded() {
         hintUnderWay = 0;
     }
 
-    /** Makes space for copies that are about to be written, as far as the file has any. The merge only. */
+    /** Frees space from the reserve file, if it has any, for merge output that is about to be written. Merges only. */
     public void makeRoomForCopies(long bytes) throws IOException {
         round.copying(bytes);
         makeRoom(bytes);
     }
 
     /**
-     * Makes space for the hint of copies. Returns false if that would take the space of the MANIFEST, or what another
-     * merge needs after this one has deleted its inputs. The merge only.
+     * Frees space for the hint of a merge output. Returns false if that would use the MANIFEST's space, or what the
+     * next merge needs once this one has deleted its inputs. Merges only.
      */
     public boolean makeRoomForHintOfCopies(long bytes) throws IOException {
-        // So that another hint does not get the same space.
+        // Keeps two hints from claiming the same space.
         synchronized (round) {
             DiskShares shares = shares();
-            long all = file.all() + forRoot() - bytes;
-            boolean fits = all >= shares.fromPuts()
-                    || (all >= DiskShares.besideCopies(segments, file.volumeBytes())
-                            && all + round.toComeBack() >= shares.merge() + round.lent());
+            long all = file.all() + rootReservedBytes() - bytes;
+            boolean fits = all >= shares.floorForPuts()
+                    || (all >= DiskShares.mergeOverhead(segments, file.volumeBytes())
+                            && all + round.bytesToFree() >= shares.merge() + round.lent());
             if (fits) {
                 makeRoomForCopies(bytes);
             }
@@ -314,29 +319,29 @@ public final class DiskSpace {
         }
     }
 
-    /** Whether there is space for a file that nobody needs, without taking any from merges, deletes and hints. */
-    public boolean roomForAdvice(long bytes) {
+    /** Whether an optional file fits without using the shares of merges, deletes and hints. */
+    public boolean roomForOptionalFile(long bytes) {
         try {
             DiskShares shares = shares();
-            return file.all() - shares.fromPuts() + shares.margin() >= bytes;
+            return file.all() - shares.floorForPuts() + shares.margin() >= bytes;
         } catch (IOException e) {
             return false;
         }
     }
 
-    /** Cuts the file if fewer than {@code bytes} are free. */
+    /** Truncates the reserve file if fewer than {@code bytes} are free. */
     private void makeRoom(long bytes) throws IOException {
         long slack = DiskShares.slack(file.volumeBytes());
-        long missing = bytes + slack - directory.usableBytes() - forRoot();
+        long missing = bytes + slack - directory.usableBytes() - rootReservedBytes();
         boolean unused = missing > 0 && lends(file.shrink(missing + slack));
     }
 
-    /** Cuts the file to make space for a MANIFEST; returns whether it had any. */
+    /** Truncates the reserve file to make room for a MANIFEST, and returns whether that freed any space. */
     public boolean makeRoomForManifest() {
         return lends(file.shrinkForManifest(segments.list().size() + 1));
     }
 
-    /** Deletes the file; returns whether that made any space. */
+    /** Deletes the reserve file, and returns whether that freed any space. */
     public boolean release() {
         return lends(file.release());
     }
@@ -348,12 +353,12 @@ public final class DiskSpace {
         return some;
     }
 
-    /** Whether the disk is so full that the file exists, or would if its space were not in use. */
+    /** Whether the disk is so full that the reserve file exists, or would if its space were not in use. */
     public boolean tight() {
         return lent || file.bytes() > 0;
     }
 
-    /** Gives the file its full length, as far as there is space. If that fails it does no harm. */
+    /** Regrows the reserve file as far as space allows. Failures are harmless. */
     public void refill() {
         try {
             DiskShares shares = shares();
@@ -367,12 +372,12 @@ public final class DiskSpace {
             }
             lent = tight && file.bytes() < shares.reserve();
         } catch (IOException e) {
-            log.debug("nobody knows how much room there is", e);
+            log.debug("could not determine the free disk space", e);
         }
     }
 
     private boolean isTight(long all, DiskShares shares) {
-        return all < (file.bytes() > 0 ? 2 : 1) * TIGHT * shares.reserve();
+        return all < (file.bytes() > 0 ? 2 : 1) * TIGHT_FACTOR * shares.reserve();
     }
 
     private void hold(DiskShares shares) throws IOException {
@@ -382,12 +387,12 @@ public final class DiskSpace {
         }
         boolean more = true;
         while (more && file.bytes() < reserve) {
-            long most = file.all() + forRoot() - shares.hints() - shares.margin();
+            long most = file.all() + rootReservedBytes() - shares.hints() - shares.margin();
             more = most > file.bytes() && file.grow(Math.min(reserve, most));
         }
     }
 
-    /** Closes the file, which stays. */
+    /** Closes the reserve file without deleting it. */
     public void close() {
         file.close();
     }

@@ -2,21 +2,21 @@ package io.stave.engine.disk;
 
 import io.stave.MergePolicy;
 
-/** How much garbage a store may have before it is merged, and before writers are slowed down. */
+/** The amounts of garbage at which merging starts and at which writers are throttled. */
 public final class GarbageThreshold {
 
-    /** Writers are not slowed down for less, however large a part of a small store it is. */
-    private static final long FEW_BYTES = 4 << 20;
+    /** Writers are not throttled for less garbage than this, however small the store. */
+    private static final long MIN_THROTTLE_BYTES = 4 << 20;
 
     private GarbageThreshold() {}
 
-    /** The garbage at which merging begins; {@code few} bytes are never worth it. */
-    public static long ofMerging(MergePolicy policy, long total, long few) {
+    /** The garbage at which merging starts. The ratio threshold is at least {@code few} bytes. */
+    public static long forMerging(MergePolicy policy, long total, long few) {
         return Math.min(policy.deadBytes(), Math.max(few, (long) Math.ceil(policy.deadRatio() * total)));
     }
 
-    /** The most garbage at which writers are not slowed down. */
-    static long ofResting(MergePolicy policy, long total, long few) {
-        return Math.max(ofMerging(policy, total, few), Math.min(policy.deadBytes(), FEW_BYTES));
+    /** The garbage above which writers are throttled. */
+    static long forThrottling(MergePolicy policy, long total, long few) {
+        return Math.max(forMerging(policy, total, few), Math.min(policy.deadBytes(), MIN_THROTTLE_BYTES));
     }
 }

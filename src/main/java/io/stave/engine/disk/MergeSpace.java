@@ -10,32 +10,32 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The disk space that the running round of a merge has taken for its copies, and will give back with its inputs. What
- * it has taken need no longer be kept free by {@link DiskSpace}. Any thread.
+ * Tracks the disk space that the running merge round has used for output and will free by deleting its inputs.
+ * {@link DiskSpace} no longer has to keep the used part free. Thread-safe.
  */
 public final class MergeSpace {
 
     private final StoreDirectory directory;
 
     /**
-     * Locked while files are deleted, so that exact calculations do not count their space twice. A separate lock,
-     * because the next round may begin meanwhile; it is taken before the lock of this object.
+     * Held while files are deleted, so that exact calculations do not count their space twice. It is a separate lock
+     * because the next round may start meanwhile. Acquire it before this object's monitor.
      */
     final Object deleting = new Object();
 
-    // Written while this is locked; single fields may be read without.
+    // Written while synchronized on this; individual fields may be read without it.
 
-    /** The bytes that the inputs will give back, by their ids. */
+    /** The bytes that deleting each input will free, by segment id. */
     private final Map<Long, Long> inputs = new HashMap<>();
 
-    /** The sum of these. */
-    private volatile long toComeBack;
+    /** The sum over all inputs. */
+    private volatile long bytesToFree;
 
-    /** The bytes of the copies, including those that are just being written. */
+    /** Bytes of output, including writes in progress. */
     private volatile long written;
 
-    /** The part of {@link #written} that does not take disk space yet, and must stay free for it. */
-    private volatile long onItsWay;
+    /** The part of {@link #written} that does not occupy disk space yet and must be kept free. */
+    private volatile long pendingBytes;
 
     MergeSpace(StoreDirectory directory) {
         this.directory = directory;
@@ -47,10 +47,10 @@ public final class MergeSpace {
         for (Segment input : begun) {
             inputs.put(input.id(), onDisk(input));
         }
-        toComeBack = inputs.values().stream().mapToLong(Long::longValue).sum();
+        bytesToFree = inputs.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    /** The length of a segment and its hint, if that exists and can be read. */
+    /** The length of a segment plus that of its hint, if the hint is readable. */
     private long onDisk(Segment input) {
         try (ReadableFile hint = directory.open(HintFile.name(input.id()))) {
             return input.length() + hint.length();
@@ -59,29 +59,29 @@ public final class MergeSpace {
         }
     }
 
-    /** {@code bytes} are about to be written. */
+    /** Records that {@code bytes} are about to be written. */
     synchronized void copying(long bytes) {
-        onItsWay += bytes;
+        pendingBytes += bytes;
         written += bytes;
     }
 
-    /** {@code bytes} of them are on the disk. */
+    /** Records that {@code bytes} of the announced output have been written. */
     public synchronized void copied(long bytes) {
-        onItsWay -= bytes;
+        pendingBytes -= bytes;
     }
 
-    /** {@code bytes} of them will not be written. */
+    /** Records that {@code bytes} of the announced output will not be written. */
     public synchronized void notCopied(long bytes) {
-        onItsWay -= bytes;
+        pendingBytes -= bytes;
         written -= bytes;
     }
 
     /** Runs {@code delete}, which deletes the files of an input. */
-    public void giveBack(Segment input, Runnable delete) {
+    public void deleteInput(Segment input, Runnable delete) {
         synchronized (deleting) {
             synchronized (this) {
                 Long back = inputs.remove(input.id());
-                toComeBack -= back == null ? 0 : back;
+                bytesToFree -= back == null ? 0 : back;
             }
             delete.run();
         }
@@ -93,7 +93,7 @@ public final class MergeSpace {
         void run() throws IOException;
     }
 
-    /** Ends a round that failed, and runs {@code copies}, which deletes its outputs. */
+    /** Ends a failed round and runs {@code copies}, which deletes its outputs. */
     public void abandon(Deletion copies) throws IOException {
         synchronized (deleting) {
             end();
@@ -101,32 +101,32 @@ public final class MergeSpace {
         }
     }
 
-    /** Ends a round. Its inputs are deleted, unless somebody still uses them. */
+    /** Ends a round. Its inputs have been deleted unless they are still in use. */
     public synchronized void end() {
-        onItsWay = 0;
+        pendingBytes = 0;
         written = 0;
         inputs.clear();
-        toComeBack = 0;
+        bytesToFree = 0;
     }
 
-    long toComeBack() {
-        return toComeBack;
+    long bytesToFree() {
+        return bytesToFree;
     }
 
-    long onItsWay() {
-        return onItsWay;
+    long pendingBytes() {
+        return pendingBytes;
     }
 
     /**
-     * How much of the space kept for a merge is in use: what was written, but no more than the inputs give back. The
-     * copies with their hints can be longer than inputs without hints.
+     * The part of the merge share in use: the bytes written, capped at what the inputs will free. Outputs with hints
+     * can be larger than inputs without.
      */
     long lent() {
-        return Math.min(written, toComeBack);
+        return Math.min(written, bytesToFree);
     }
 
-    /** The most bytes that a merge may have to copy of a segment; expired records may leave a tombstone. */
-    public static long mostToCopy(Segment input) {
+    /** An upper bound on the bytes that a merge copies from a segment. Expired records may turn into tombstones. */
+    public static long maxBytesToCopy(Segment input) {
         return input.liveBytes() + input.tombstoneBytes() + input.expiredBytes();
     }
 }

@@ -10,31 +10,31 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Disk space that is taken for certain: the file {@value #NAME}, full of zeros. It is cut when a MANIFEST, a merge or a
- * delete would find no space, and extended again later. {@link DiskSpace} decides how long it is.
+ * The ballast file {@value #NAME}, filled with zeros. It is truncated when a MANIFEST, a merge or a delete would
+ * otherwise run out of space, and regrown later. {@link DiskSpace} decides its length.
  *
- * <p>Others can take space that is merely left free. Without space for a MANIFEST and a copy no merge could begin, and
- * a full store could not be emptied.
+ * <p>Other processes can use up space that is merely left free. Without room for a MANIFEST and some output, no merge
+ * could start and a full store could not be emptied.
  *
- * <p>The content does not matter, so failures are only logged. Any thread.
+ * <p>The contents are irrelevant, so failures are only logged. Thread-safe.
  */
 public final class Reserve {
 
     static final String NAME = "RESERVE";
 
-    /** The file grows by so many bytes at a time, so that nobody waits long who wants some back. */
+    /** The file grows in steps of this size, so that a thread that needs space back is not blocked for long. */
     private static final int PIECE = 64 << 10;
 
     private static final ByteBuffer ZEROS = ByteBuffer.allocate(PIECE).asReadOnlyBuffer();
 
-    /** File systems give back whole blocks only. */
+    /** File systems free only whole blocks. */
     private static final int BLOCK = 4096;
 
     private final StoreDirectory directory;
     private final StoreLog log;
     private final long volume;
 
-    // Guarded by this; the length may also be read without.
+    // Guarded by this; the length may also be read without the lock.
     private volatile long length;
     private @Nullable WritableFile file;
 
@@ -45,12 +45,12 @@ public final class Reserve {
         this.length = length;
     }
 
-    /** Takes over the file that an earlier process has left. */
+    /** Adopts the file left by an earlier process, if any. */
     public static Reserve open(StoreDirectory directory) throws IOException {
         return new Reserve(directory, directory.totalBytes(), left(directory));
     }
 
-    /** The length of that file; 0 if it cannot be read, which must not prevent the open. */
+    /** Returns the length of the existing file, or 0 if it is unreadable, which must not fail the open. */
     private static long left(StoreDirectory directory) {
         try {
             if (!directory.exists(NAME)) {
@@ -60,7 +60,7 @@ public final class Reserve {
                 return left.length();
             }
         } catch (IOException e) {
-            new StoreLog(directory.path()).debug("nobody can say how long " + NAME + " is", e);
+            new StoreLog(directory.path()).debug("could not determine the length of " + NAME, e);
             return 0;
         }
     }
@@ -70,17 +70,17 @@ public final class Reserve {
         return volume;
     }
 
-    /** The present length of the file. */
+    /** The current length of the file. */
     long bytes() {
         return length;
     }
 
-    /** Extends the file by one piece, but not beyond {@code most} bytes; returns whether it grew. */
+    /** Extends the file by one step, up to {@code most} bytes, and returns whether it grew. */
     synchronized boolean grow(long most) {
         try {
             WritableFile open = file;
             if (open == null) {
-                // The file of an earlier process cannot be extended.
+                // A file left by an earlier process cannot be extended.
                 length = 0;
                 directory.delete(NAME);
                 open = directory.create(NAME);
@@ -90,26 +90,23 @@ public final class Reserve {
             if (piece <= 0) {
                 return false;
             }
-            // Writes the zeros, because a hole in the file would take no space.
+            // Write real zeros, because a sparse file would occupy no space.
             open.write(ZEROS.slice(0, piece), length);
             length += piece;
             return true;
         } catch (IOException e) {
-            log.debug(NAME + " could not be made longer", e);
+            log.debug(NAME + " could not be extended", e);
             cut(length);
             return false;
         }
     }
 
-    /**
-     * The free space of the disk plus the length of the file. Under the lock, so that space which is just being moved
-     * counts once.
-     */
+    /** The free disk space plus the file's length. Synchronized so that space in transit is counted once. */
     synchronized long all() throws IOException {
         return directory.usableBytes() + length;
     }
 
-    /** Cuts the file by at least {@code bytes}, or deletes it; returns whether it had any. */
+    /** Truncates the file by at least {@code bytes}, or deletes it. Returns whether any space was freed. */
     synchronized boolean shrink(long bytes) {
         if (length == 0) {
             return false;
@@ -118,12 +115,12 @@ public final class Reserve {
         return true;
     }
 
-    /** Makes space for a MANIFEST of so many segments; returns whether the file had any. */
+    /** Makes room for a MANIFEST with this many segments. Returns whether any space was freed. */
     public boolean shrinkForManifest(int segments) {
-        return shrink(2 * ManifestFile.length(segments)); // for blocks that are not full
+        return shrink(2 * ManifestFile.length(segments)); // allows for partially filled blocks
     }
 
-    /** Deletes the file; returns whether it had any bytes. */
+    /** Deletes the file, and returns whether any space was freed. */
     synchronized boolean release() {
         boolean held = length > 0;
         cut(0);
@@ -138,7 +135,7 @@ public final class Reserve {
                 return;
             }
         } catch (IOException e) {
-            log.debug(NAME + " could not be made shorter, so it goes", e);
+            log.debug(NAME + " could not be truncated; deleting it", e);
         }
         length = 0;
         close();
@@ -147,12 +144,12 @@ public final class Reserve {
         } catch (IOException e) {
             log.warn(
                     NAME + " could not be deleted to make room: " + e
-                            + ". See to the disk, and delete the file when the store is closed.",
+                            + ". Check the disk, and delete the file once the store is closed.",
                     e);
         }
     }
 
-    /** Closes the file, which stays as it is. */
+    /** Closes the file without deleting it. */
     synchronized void close() {
         WritableFile open = file;
         file = null;

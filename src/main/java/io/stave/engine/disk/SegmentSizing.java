@@ -6,84 +6,80 @@ import io.stave.engine.io.PageCache;
 import io.stave.engine.segments.LiveSegments;
 
 /**
- * How long a new segment may get: as long as the options say, but no longer than a thirty-second of the store (or 4
- * MiB, if that is more), and no longer than a thirty-second of the volume.
+ * Chooses the length of new segments: the configured length, capped at 1/32 of the store (but at least 4 MiB) and at
+ * 1/32 of the volume.
  *
- * <p>A merge needs space for its copies before it can delete an input, and garbage in the active segment cannot be
- * reclaimed yet. Both stay small beside the live data because segments grow with the store, by whole blocks of the page
- * cache.
+ * <p>A merge needs space for its output before it can delete an input, and garbage in the active segment cannot be
+ * reclaimed yet. Growing segments with the store, in whole page cache blocks, keeps both overheads small relative to
+ * the live data.
  *
- * <p>While there is hardly any garbage, nothing has to be merged, and each new segment delays those who fill the store.
- * So segments of the log may then be four times as long.
+ * <p>While there is almost no garbage, nothing needs merging and each roll only slows down a bulk load, so log segments
+ * may be four times as long.
  */
 public final class SegmentSizing {
 
-    /** The least number of segments in a store. */
+    /** A segment is at most 1/N of the store. */
     static final int SHARES = 32;
 
-    /** The same while there is hardly any garbage. */
+    /** The same limit while there is almost no garbage. */
     private static final int GROWING_SHARES = SHARES / 4;
 
     private static final int VOLUME_SHARES = 32;
     private static final int GROUPS = 4;
     private static final int SHARES_OF_GROUPS = 16;
-    private static final long LEAST = 4 << 20;
-    private static final long FEW = 16 << 20;
+    private static final long MIN_LENGTH = 4 << 20;
+    private static final long MIN_GARBAGE = 16 << 20;
     private static final int SHARES_OF_A_SEGMENT = 16;
-    private static final long LEAST_ON_A_SMALL_VOLUME = 64 << 10;
+    private static final long MIN_LENGTH_ON_SMALL_VOLUME = 64 << 10;
 
     private final LiveSegments segments;
     private final MergePolicy policy;
-    private final long most;
+    private final long maxLength;
 
-    /** {@code option} is the length in the options, {@code volume} the size of the volume, in bytes. */
+    /** {@code option} is the configured segment length and {@code volume} the size of the volume, both in bytes. */
     public SegmentSizing(LiveSegments segments, MergePolicy policy, long option, long volume) {
         this.segments = segments;
         this.policy = policy;
-        this.most = Math.min(option, Math.max(LEAST_ON_A_SMALL_VOLUME, volume / VOLUME_SHARES));
+        this.maxLength = Math.min(option, Math.max(MIN_LENGTH_ON_SMALL_VOLUME, volume / VOLUME_SHARES));
     }
 
-    /** The most bytes of a segment, unless a single record or batch is longer. */
-    public long most() {
-        return most;
+    /** The maximum segment length, unless a single record or batch is longer. */
+    public long maxLength() {
+        return maxLength;
     }
 
     /**
-     * How long a segment of length {@link #now} may become when groups of {@code group} bytes are appended. Four of
-     * them should fit, so that not every group needs a segment of its own, as long as that is no more than a sixteenth
-     * of the store.
+     * The length to which a segment may be extended for groups of {@code group} bytes. It fits four groups, so that
+     * each does not need its own segment, but is at most 1/16 of the store.
      */
     public long ofGroups(long group) {
-        long some = GROUPS * group + group / GROUPS; // with what else there is in a segment
-        return Math.min(most, Math.min(some, stored() / SHARES_OF_GROUPS));
+        long some = GROUPS * group + group / GROUPS; // allows for the segment's other contents
+        return Math.min(maxLength, Math.min(some, stored() / SHARES_OF_GROUPS));
     }
 
-    /**
-     * So little garbage is not worth a merge, however large a part of a small store it is, because each merge waits for
-     * forces.
-     */
-    public long few() {
-        return Math.min(FEW, most / SHARES_OF_A_SEGMENT);
+    /** The minimum garbage worth merging, however small the store, because every merge waits for fsyncs. */
+    public long minGarbage() {
+        return Math.min(MIN_GARBAGE, maxLength / SHARES_OF_A_SEGMENT);
     }
 
-    /** The most bytes of a segment that is begun now. */
+    /** The length limit for a segment started now. */
     public long now() {
         return of(stored());
     }
 
     /**
-     * The same for the log if there is plenty of space: four times as much while garbage is below a quarter of what
-     * merging begins at. Everything that is calculated for merges uses {@link #now}, because longer segments would
-     * raise what the next merge needs.
+     * The length limit for log segments when space is ample: four times {@link #now} while garbage is below a quarter
+     * of the merge threshold. Merge calculations always use {@link #now}, because longer segments would increase the
+     * space that the next merge needs.
      */
     public long ofLog() {
         long stored = stored();
         long dead = segments.list().stream().mapToLong(Segment::deadBytes).sum();
-        boolean growing = dead < GarbageThreshold.ofMerging(policy, stored, few()) / 4;
+        boolean growing = dead < GarbageThreshold.forMerging(policy, stored, minGarbage()) / 4;
         return of(stored, growing ? GROWING_SHARES : SHARES);
     }
 
-    /** The same as {@link #now}, in a store of {@code storeBytes}. */
+    /** Like {@link #now}, for a store of {@code storeBytes}. */
     long of(long storeBytes) {
         return of(storeBytes, SHARES);
     }
@@ -97,7 +93,7 @@ public final class SegmentSizing {
     }
 
     private long of(long stored, int shares) {
-        long length = Math.min(most, Math.max(LEAST, stored / shares));
+        long length = Math.min(maxLength, Math.max(MIN_LENGTH, stored / shares));
         return length < PageCache.BLOCK ? length : length / PageCache.BLOCK * PageCache.BLOCK;
     }
 }

@@ -7,51 +7,52 @@ import io.stave.engine.segments.LiveSegments;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Slows writers down when they produce garbage faster than merges reclaim it, or when the disk is nearly full.
+ * Throttles writers when they produce garbage faster than merges reclaim it, or when the disk is nearly full.
  *
  * <pre>
- *   garbage        0 ......... limit of the policy ........................ + one step ......
- *   strength       0 ......... 0 ------------- grows with it -------------- 1 ...............
+ *   garbage        0 ......... policy threshold ........................... + one step ......
+ *   strength       0 ......... 0 ------------- rises linearly ------------- 1 ...............
  * </pre>
  *
- * A step is a sixty-fourth of the store, or half a new segment if that is longer: garbage varies by so much while
- * merges keep up. Garbage in unsealed segments counts only above the length of one segment, and a few MiB are ignored.
- * Before it appends, the leader of the write path rests for each byte s / (1 - s) times as long as merges lately needed
- * to reclaim one, at strength s, and sixteen times at most. So if writers are faster than merges, the strength settles
- * near a half, where both are equally fast. If a merge is held up by something else, writers go on at a sixteenth of
- * its speed.
+ * <p>A step is 1/64 of the store or half a new segment, whichever is larger, which is how much garbage fluctuates while
+ * merges keep up. Garbage in unsealed segments counts only beyond one segment's length, and the first few MiB are
+ * ignored.
  *
- * <p>Writers rest only if a merge can help: the background says so each time it has planned. If it found nothing to do,
- * the present garbage is tolerated, but not what is added later, because on a busy machine the next plan may take long
- * to come and writers do not. A group rests for half a second at most, and a group of deletes not at all. Nobody waits
- * here for an event, so nobody waits for ever.
+ * <p>At strength s, the write leader stalls before each append for s / (1 - s) times as long as merges recently took to
+ * reclaim the same number of bytes, up to a factor of 16. If writers are faster than merges, the strength therefore
+ * settles near 0.5, where both run at the same rate. If a merge is held up by something else, writers continue at 1/16
+ * of its rate.
  *
- * <p>Fields of the leader are used by the leader of the write path only; those shared with the merge and the statistics
- * are volatile.
+ * <p>Writers stall only if a merge can help, which the background merge reports after each planning pass. If it found
+ * nothing to do, the current garbage is tolerated but later growth is not, because on a busy machine writers can get
+ * far ahead before the next pass. A group stalls for at most half a second, and a group of deletes not at all. Stalls
+ * are always timed, so they cannot hang.
+ *
+ * <p>Fields shared with merges and statistics are volatile; the rest are confined to the write leader.
  */
 public final class WriteController {
 
-    /** The longest rest of a group. */
-    static final long MOST_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** The maximum stall per group. */
+    static final long MAX_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** The longest rest for a byte, as a multiple of the time that a merge needs to reclaim one. */
-    private static final int MOST_TIMES = 16;
+    /** The maximum stall per byte, as a multiple of the time a merge needs to reclaim one. */
+    private static final int MAX_STALL_FACTOR = 16;
 
-    /** Shorter rests are put off and add up. */
-    private static final long LEAST_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** Shorter stalls are deferred and accumulate. */
+    private static final long MIN_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /** How long to sleep at a time, to notice soon that there is no reason to rest any more. */
+    /** Stalls sleep in slices of this length, so that they end promptly when no longer needed. */
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** The garbage is summed up again after this part of a step was appended. */
-    private static final int LOOKS = 64;
+    /** Garbage is recounted each time 1/N of a step has been appended. */
+    private static final int RECOUNTS_PER_STEP = 64;
 
-    /** Assumed before the first merge: 32 MB a second. */
-    private static final double FIRST_NANOS_PER_BYTE = 30;
+    /** The merge rate assumed before the first merge: about 32 MB per second. */
+    private static final double INITIAL_NANOS_PER_BYTE = 30;
 
-    private static final double MOST_NANOS_PER_BYTE = 100_000;
+    private static final double MAX_NANOS_PER_BYTE = 100_000;
 
-    /** All garbage is tolerated, because nothing is merged now. */
+    /** Any amount of garbage is tolerated, because merging is suspended. */
     private static final long ALL = Long.MAX_VALUE;
 
     private final LiveSegments segments;
@@ -60,26 +61,26 @@ public final class WriteController {
     private final NanoClock clock;
 
     // Written by the merge.
-    /** Whether a merge has something to do, so that it helps to rest. */
+    /** Whether there is anything to merge, so that stalling helps. */
     private volatile boolean helpful;
-    /** Garbage up to so many bytes does not slow writers down. */
+    /** The bytes of garbage that are tolerated without throttling. */
     private volatile long tolerated = ALL;
 
-    private volatile double nanosPerByte = FIRST_NANOS_PER_BYTE;
+    private volatile double nanosPerByte = INITIAL_NANOS_PER_BYTE;
 
     // Written by the leader.
     private volatile double strength;
     private volatile long lastNanos;
     private volatile long totalNanos;
 
-    // The leader only.
-    /** The bytes to be appended before the garbage is summed up again. */
-    private long lookIn;
+    // Leader only.
+    /** Bytes left to append before garbage is recounted. */
+    private long bytesUntilRecount;
 
-    /** The value of {@link #tolerated} by which the strength was calculated. */
+    /** The value of {@link #tolerated} that the strength was computed from. */
     private long usedTolerance = ALL;
 
-    /** The nanoseconds to rest for what was appended since the last rest. */
+    /** Stall time accrued since the last stall, in nanoseconds. */
     private double owed;
 
     public WriteController(LiveSegments segments, SegmentSizing sizing, MergePolicy policy, NanoClock clock) {
@@ -89,78 +90,75 @@ public final class WriteController {
         this.clock = clock;
     }
 
-    /** The background has planned; {@code something} says whether it has found anything to merge. */
+    /** Called after each background planning pass; {@code something} is whether it found anything to merge. */
     public void planned(boolean something) {
         long beyond = 0;
         if (!something) {
-            Garbage garbage = look();
+            Garbage garbage = countGarbage();
             beyond = garbage.dead > garbage.limit ? garbage.dead + garbage.step : garbage.limit;
         }
         tolerated = beyond;
         helpful = something;
     }
 
-    /** Nothing is merged for now, so writers are not slowed down. */
+    /** Disables throttling while merging is suspended. */
     public void suspend() {
         helpful = false;
         tolerated = ALL;
     }
 
-    /** A merge took {@code nanos} to reclaim {@code bytes}. */
+    /** Records that a merge took {@code nanos} to reclaim {@code bytes}. */
     public void reclaimed(long bytes, long nanos) {
         if (bytes > 0) {
-            double latest = Math.min(MOST_NANOS_PER_BYTE, (double) nanos / bytes);
+            double latest = Math.min(MAX_NANOS_PER_BYTE, (double) nanos / bytes);
             nanosPerByte += (latest - nanosPerByte) / 4;
         }
     }
 
     /**
-     * Rests before {@code bytes} are appended. The leader only.
+     * Stalls as needed before {@code bytes} are appended. Leader only.
      *
-     * @param fullness how near the disk is to being full, from 0, far away, to 1
+     * @param fullness how close the disk is to full, from 0 to 1
      */
     public void admit(long bytes, double fullness) {
-        lookIn -= bytes;
-        if (lookIn <= 0 || usedTolerance != tolerated) {
-            judge();
+        bytesUntilRecount -= bytes;
+        if (bytesUntilRecount <= 0 || usedTolerance != tolerated) {
+            updateStrength();
         }
         double now = Math.max(strength, helpful ? fullness : 0);
-        owed = now == 0 ? 0 : owed + bytes * price(now);
-        if (owed >= LEAST_NANOS) {
-            long nanos = (long) Math.min(owed, MOST_NANOS);
+        owed = now == 0 ? 0 : owed + bytes * stallPerByte(now);
+        if (owed >= MIN_STALL_NANOS) {
+            long nanos = (long) Math.min(owed, MAX_STALL_NANOS);
             owed = 0;
-            rest(nanos);
+            stall(nanos);
         } else if (now == 0) {
             lastNanos = 0;
         }
     }
 
-    /** The rest for one byte, in nanoseconds. */
-    private double price(double now) {
-        double times = now >= 1 ? MOST_TIMES : Math.min(MOST_TIMES, now / (1 - now));
+    /** The stall per byte, in nanoseconds. */
+    private double stallPerByte(double now) {
+        double times = now >= 1 ? MAX_STALL_FACTOR : Math.min(MAX_STALL_FACTOR, now / (1 - now));
         return nanosPerByte * times;
     }
 
-    private void judge() {
+    private void updateStrength() {
         long beyond = tolerated;
         usedTolerance = beyond;
         if (beyond == ALL) {
             strength = 0;
-            lookIn = Long.MAX_VALUE;
+            bytesUntilRecount = Long.MAX_VALUE;
             return;
         }
-        Garbage garbage = look();
+        Garbage garbage = countGarbage();
         strength = strength(garbage.dead, Math.max(beyond, garbage.limit), garbage.step);
-        lookIn = garbage.step / LOOKS;
+        bytesUntilRecount = garbage.step / RECOUNTS_PER_STEP;
     }
 
-    /**
-     * The sum over all segments: the garbage that counts, the amount up to which nobody rests, and the length of a
-     * step.
-     */
+    /** Totals over all segments: the garbage that counts, the throttling threshold, and the step size. */
     private record Garbage(long dead, long limit, long step) {}
 
-    private Garbage look() {
+    private Garbage countGarbage() {
         long total = 0;
         long sealed = 0;
         long unsealed = 0;
@@ -173,19 +171,19 @@ public final class WriteController {
             }
         }
         long length = sizing.of(total);
-        // No merge can reclaim garbage in the active segment yet, so resting for it would be in vain.
+        // Garbage in the active segment cannot be merged yet, so stalling for it would not help.
         long dead = sealed + Math.max(0, unsealed - length);
-        long limit = GarbageThreshold.ofResting(policy, total, sizing.few());
+        long limit = GarbageThreshold.forThrottling(policy, total, sizing.minGarbage());
         return new Garbage(dead, limit, Math.max(length, total / SegmentSizing.SHARES) / 2);
     }
 
-    /** The strength for so much garbage. */
+    /** The throttling strength for this amount of garbage, from 0 to 1. */
     static double strength(long dead, long limit, long step) {
         return Math.max(0, Math.min(1, (double) (dead - limit) / step));
     }
 
-    /** An interrupt neither shortens the rest nor is lost (I13). */
-    private void rest(long nanos) {
+    /** Sleeps uninterruptibly and preserves the interrupt flag (I13). */
+    private void stall(long nanos) {
         boolean interrupted = Thread.interrupted();
         long started = clock.nanos();
         long rested = 0;
@@ -201,17 +199,17 @@ public final class WriteController {
         }
     }
 
-    /** Whether writers are being slowed down. */
+    /** Whether writers are being throttled. */
     public boolean engaged() {
         return strength > 0 && tolerated != ALL;
     }
 
-    /** How long the last group rested, in nanoseconds; 0 if groups are not slowed down any more. */
+    /** The stall of the last group in nanoseconds, or 0 if throttling has ended. */
     public long lastNanos() {
         return helpful ? lastNanos : 0;
     }
 
-    /** How long all groups together have rested, in nanoseconds. */
+    /** The total stall time, in nanoseconds. */
     public long totalNanos() {
         return totalNanos;
     }

@@ -1,7 +1,4 @@
-/**
- * How much disk a store takes: what space is left, what is kept in reserve, how long a segment gets, when writers rest
- * for a merge.
- */
+/** Disk space management: free space accounting, the reserve, segment sizing and write throttling. */
 @NullMarked
 package io.stave.engine.disk;
 

@@ -5,10 +5,10 @@ import jdk.jfr.Label;
 import jdk.jfr.Name;
 import jdk.jfr.StackTrace;
 
-/** Something on disk does not verify. One event for each place, however often it is met. */
+/** JFR event for corrupt data on disk. Emitted once per location. */
 @Name("io.stave.Corruption")
 @Label("Corruption")
-@Description("Something on disk does not verify")
+@Description("Data on disk failed verification")
 @StackTrace
 final class CorruptionEvent extends StaveEvent {
 

@@ -6,10 +6,10 @@ import jdk.jfr.Label;
 import jdk.jfr.Name;
 import jdk.jfr.Threshold;
 
-/** A segment was forced. Its duration is that of the force. */
+/** JFR event for the fsync of a segment. */
 @Name("io.stave.Force")
 @Label("Force")
-@Description("A segment was forced to stable storage")
+@Description("A segment was fsynced")
 @Threshold("10 ms")
 final class ForceEvent extends StaveEvent {
 
@@ -19,10 +19,10 @@ final class ForceEvent extends StaveEvent {
     String segment = "";
 
     @Label("Bytes")
-    @Description("Bytes that were not forced before")
+    @Description("Bytes made durable by this fsync")
     @DataAmount
     long bytes;
 
-    /** How far the segment was forced before. */
+    /** The offset up to which the segment was already synced. */
     transient long from;
 }

@@ -7,12 +7,11 @@ import io.stave.RecoveryReport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records events with the Java Flight Recorder. Without the module {@code jdk.jfr} nothing is ever recorded. The
- * classes of the events are loaded when somebody first records, because registering them takes a quarter of the first
- * open.
+ * Emits Java Flight Recorder events, or does nothing if the {@code jdk.jfr} module is absent. The event classes are
+ * loaded only when a recording starts, because registering them takes a quarter of the time of the first open.
  *
- * <p>An event with a duration has two calls. The first returns an object for the second one, on the same thread, or
- * null if nobody records; that is one read of a flag without an allocation.
+ * <p>A timed event takes two calls on the same thread. The first returns a token for the second, or null if nothing is
+ * recording, which costs one flag check and no allocation.
  */
 public final class JfrEvents {
 
@@ -20,7 +19,7 @@ public final class JfrEvents {
 
     private JfrEvents() {}
 
-    /** Whether the class exists and this module may use it. */
+    /** Whether the class exists and this module can read it. */
     static boolean isPresent(String name) {
         try {
             Class<?> event = Class.forName(name, false, JfrEvents.class.getClassLoader());
@@ -30,19 +29,18 @@ public final class JfrEvents {
         }
     }
 
-    /** Whether anybody records, or ever did in this process. */
+    /** Whether the flight recorder has ever been used in this process. */
     private static boolean recording() {
         return PRESENT && Recorder.isWanted();
     }
 
-    // ---- what lasts
+    // ---- timed events
 
-    /** An open begins. */
     public static @Nullable Object beginOpen() {
         return recording() ? Recorder.beginOpen() : null;
     }
 
-    /** It has succeeded or failed: one of the two is null. */
+    /** Exactly one of {@code report} and {@code failure} is null. */
     public static void endOpen(
             @Nullable Object begun, String store, @Nullable RecoveryReport report, @Nullable Throwable failure) {
         if (begun != null) {
@@ -50,12 +48,10 @@ public final class JfrEvents {
         }
     }
 
-    /** A new segment is begun. */
     public static @Nullable Object beginRoll() {
         return recording() ? Recorder.beginRoll() : null;
     }
 
-    /** It is there. */
     public static void endRoll(
             @Nullable Object begun, String store, String segment, @Nullable String previous, long previousLength) {
         if (begun != null) {
@@ -63,12 +59,11 @@ public final class JfrEvents {
         }
     }
 
-    /** A merge begins. */
     public static @Nullable Object beginMerge() {
         return recording() ? Recorder.beginMerge() : null;
     }
 
-    /** It has ended, early if there is a failure. */
+    /** {@code failure} is non-null if the merge was cut short. */
     public static void endMerge(
             @Nullable Object begun, String store, boolean background, MergeReport report, @Nullable Throwable failure) {
         if (begun != null) {
@@ -76,47 +71,43 @@ public final class JfrEvents {
         }
     }
 
-    /** A force begins, of a segment that is forced so far. */
+    /** {@code from} is the offset up to which the segment is already synced. */
     public static @Nullable Object beginForce(long from) {
         return recording() ? Recorder.beginForce(from) : null;
     }
 
-    /** It has ended. */
     public static void endForce(@Nullable Object begun, String store, String segment, long to) {
         if (begun != null) {
             Recorder.endForce(begun, store, segment, to);
         }
     }
 
-    /** A call of the store begins. */
     public static @Nullable Object beginOperation() {
         return recording() ? Recorder.beginOperation() : null;
     }
 
-    /** It has ended. */
     public static void endOperation(@Nullable Object begun, String store, String operation) {
         if (begun != null) {
             Recorder.endOperation(begun, store, operation);
         }
     }
 
-    // ---- what happens
+    // ---- instant events
 
-    /** Something does not verify. */
     public static void corruption(String store, CorruptionException damage) {
         if (recording()) {
             Recorder.corruption(store, damage);
         }
     }
 
-    /** Writes have stopped. */
+    /** Reports that the store has stopped accepting writes. */
     public static void stop(String store, Throwable failure) {
         if (recording()) {
             Recorder.stop(store, failure);
         }
     }
 
-    /** The space on the disk has come to another level. */
+    /** Reports a change in the free space level. */
     public static void lowDisk(String store, DiskRoom room) {
         if (recording()) {
             Recorder.lowDisk(store, room);

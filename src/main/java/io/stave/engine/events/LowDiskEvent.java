@@ -5,10 +5,10 @@ import jdk.jfr.Description;
 import jdk.jfr.Label;
 import jdk.jfr.Name;
 
-/** The space on the disk has come to another level. */
+/** JFR event for a change in the free disk space level. */
 @Name("io.stave.LowDisk")
 @Label("Low Disk")
-@Description("The room on the disk has become short, or ample again")
+@Description("Free disk space has become low or has recovered")
 final class LowDiskEvent extends StaveEvent {
 
     static final LowDiskEvent PROBE = new LowDiskEvent();
@@ -22,7 +22,7 @@ final class LowDiskEvent extends StaveEvent {
     long usableBytes;
 
     @Label("Spare Bytes")
-    @Description("What puts may take before they are refused")
+    @Description("Bytes available to puts before they are rejected")
     @DataAmount
     long spareBytes;
 }

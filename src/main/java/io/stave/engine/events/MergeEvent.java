@@ -6,19 +6,16 @@ import jdk.jfr.Label;
 import jdk.jfr.Name;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A merge ended: one by hand, or one round of the background. Its duration is that of the merge, with what it waited
- * for another one.
- */
+/** JFR event for a manual merge or one background round. Its duration includes any wait for another merge. */
 @Name("io.stave.Merge")
 @Label("Merge")
-@Description("A merge by hand, or a round of the background")
+@Description("A manual merge or one background merge round")
 final class MergeEvent extends StaveEvent {
 
     static final MergeEvent PROBE = new MergeEvent();
 
     @Label("Background")
-    @Description("Whether the store merged of its own accord")
+    @Description("Whether the merge policy triggered the merge")
     boolean background;
 
     @Label("Inputs")
@@ -51,7 +48,7 @@ final class MergeEvent extends StaveEvent {
     int damagedSegments;
 
     @Label("Failure")
-    @Description("What ended it early; null if nothing did")
+    @Description("The failure that cut the merge short, or null")
     @Nullable
     String failure;
 }

@@ -6,27 +6,27 @@ import jdk.jfr.Label;
 import jdk.jfr.Name;
 import org.jspecify.annotations.Nullable;
 
-/** A store was opened, and recovered if need be; or could not be. Its duration is that of the open. */
+/** JFR event for opening a store, including recovery, whether or not it succeeded. */
 @Name("io.stave.Open")
 @Label("Store Opened")
-@Description("A store was opened, and recovered if need be; or could not be")
+@Description("An attempt to open a store, including recovery")
 final class OpenEvent extends StaveEvent {
 
     static final OpenEvent PROBE = new OpenEvent();
 
     @Label("Created")
-    @Description("Whether there was no store, so that one was made")
+    @Description("Whether a new store was created")
     boolean created;
 
     @Label("Clean")
-    @Description("Whether it had been closed, so that nothing was to be recovered")
+    @Description("Whether the store was closed cleanly and needed no recovery")
     boolean clean;
 
     @Label("Segments")
     int segments;
 
     @Label("Segments Scanned")
-    @Description("Segments that had to be read for want of a hint")
+    @Description("Segments that were scanned because they had no valid hint")
     int segmentsScanned;
 
     @Label("Bytes Scanned")
@@ -38,7 +38,7 @@ final class OpenEvent extends StaveEvent {
     long recordsRecovered;
 
     @Label("Cuts")
-    @Description("Torn tails that were cut off")
+    @Description("Torn tails that were truncated")
     int cuts;
 
     @Label("Failure")

@@ -7,12 +7,12 @@ import io.stave.RecoveryReport;
 import jdk.jfr.FlightRecorder;
 import org.jspecify.annotations.Nullable;
 
-/** The half of {@link JfrEvents} that is loaded only where there is a flight recorder. */
+/** The part of {@link JfrEvents} that is loaded only if the flight recorder is available. */
 final class Recorder {
 
     private Recorder() {}
 
-    /** Whether anybody records, or ever did in this process. */
+    /** Whether the flight recorder has ever been used in this process. */
     static boolean isWanted() {
         return FlightRecorder.isInitialized();
     }

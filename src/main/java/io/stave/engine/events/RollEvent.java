@@ -6,7 +6,7 @@ import jdk.jfr.Label;
 import jdk.jfr.Name;
 import org.jspecify.annotations.Nullable;
 
-/** A new segment was begun. Its duration is what the writers waited for it. */
+/** JFR event for a roll to a new segment. Its duration is the time that writers were blocked. */
 @Name("io.stave.Roll")
 @Label("Segment Rolled")
 @Description("Writes go to a new segment from now on")
@@ -19,7 +19,7 @@ final class RollEvent extends StaveEvent {
     String segment = "";
 
     @Label("Previous Segment")
-    @Description("File of the segment that is complete now; null for the first one since the open")
+    @Description("File of the completed segment; null for the first roll after opening")
     @Nullable
     String previous;
 

@@ -6,10 +6,10 @@ import jdk.jfr.Name;
 import jdk.jfr.StackTrace;
 import jdk.jfr.Threshold;
 
-/** A call of the store took long. Its duration is what the caller waited. */
+/** JFR event for a slow API call. */
 @Name("io.stave.SlowOperation")
 @Label("Slow Operation")
-@Description("A call of the store took longer than the threshold")
+@Description("An API call took longer than the threshold")
 @Threshold("20 ms")
 @StackTrace
 final class SlowOperationEvent extends StaveEvent {

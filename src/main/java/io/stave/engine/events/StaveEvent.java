@@ -6,7 +6,7 @@ import jdk.jfr.Event;
 import jdk.jfr.Label;
 import jdk.jfr.StackTrace;
 
-/** What all events have in common. The fields belong to the one thread that made the event. */
+/** Base class for Stave's JFR events. The fields are confined to the thread that created the event. */
 @Category("Stave")
 @StackTrace(false)
 abstract class StaveEvent extends Event {

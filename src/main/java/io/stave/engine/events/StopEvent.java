@@ -5,7 +5,7 @@ import jdk.jfr.Label;
 import jdk.jfr.Name;
 import jdk.jfr.StackTrace;
 
-/** The store has stopped writing. */
+/** JFR event for a fatal error that stopped all writes. */
 @Name("io.stave.Stop")
 @Label("Writes Stopped")
 @Description("A failure has stopped all writes until the store is opened again")

@@ -1,7 +1,6 @@
 /**
- * The events that the engine leaves in the recordings of the Java Flight Recorder. Only
- * {@link io.stave.engine.events.JfrEvents} is for use by others, so that the engine runs where there is no module
- * {@code jdk.jfr}.
+ * Java Flight Recorder events. Other packages use only {@link io.stave.engine.events.JfrEvents}, so that the engine
+ * also runs without the {@code jdk.jfr} module.
  */
 @NullMarked
 package io.stave.engine.events;

@@ -13,8 +13,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Maps files with an {@code Arena} for each mapping, on Java 22 and later: closing it frees the memory at once, and a
- * late access throws instead of killing the JVM. Uses method handles, because this code is compiled for Java 17.
+ * Maps files with one {@code Arena} per mapping, on Java 22 and later. Closing the arena unmaps immediately, and a use
+ * after close throws instead of crashing the JVM. Uses method handles because this code is compiled for Java 17.
  */
 final class ArenaMapper implements Mapper {
 
@@ -23,10 +23,7 @@ final class ArenaMapper implements Mapper {
     private final MethodHandle toBuffer; // (MemorySegment) ByteBuffer
     private final MethodHandle closeArena; // (Arena) void
 
-    /**
-     * Arenas that could not be closed because a channel was just using a view of them. Tried again with the next
-     * release.
-     */
+    /** Arenas whose close failed because a channel was using one of their buffers. Retried on the next release. */
     private final Queue<Object> busy = new ConcurrentLinkedQueue<>();
 
     private ArenaMapper(MethodHandle newArena, MethodHandle map, MethodHandle toBuffer, MethodHandle closeArena) {
@@ -78,7 +75,7 @@ final class ArenaMapper implements Mapper {
 
     private void close(Object arena) {
         for (Object late = busy.poll(); late != null && tryClose(late); late = busy.poll()) {
-            // One that is busy still has queued itself again and ends the round.
+            // An arena that is still busy requeues itself and ends the loop.
         }
         tryClose(arena);
     }
@@ -116,7 +113,8 @@ final class ArenaMapper implements Mapper {
         private final Object arena;
 
         /**
-         * How often it is lent, times two, plus one when it was released. Whoever makes it RELEASED closes the arena.
+         * Twice the number of open loans, plus one once released. The thread that brings it to exactly RELEASED closes
+         * the arena.
          */
         private final AtomicInteger state = new AtomicInteger();
 
@@ -146,17 +144,18 @@ final class ArenaMapper implements Mapper {
                 if ((seen & RELEASED) != 0) {
                     throw new IllegalStateException("the mapping was released");
                 }
-            } while (!state.compareAndSet(seen, seen + ONE_LENT)); // counted only while it is there: it is closed once
+            } while (!state.compareAndSet(
+                    seen, seen + ONE_LENT)); // never count a loan after release, or the arena could be closed twice
             try {
                 return buffer.slice(offset, length).asReadOnlyBuffer();
             } catch (IndexOutOfBoundsException e) {
-                giveBack();
+                endLoan();
                 throw e;
             }
         }
 
         @Override
-        public void giveBack() {
+        public void endLoan() {
             if (state.addAndGet(-ONE_LENT) == RELEASED) {
                 close(arena);
             }

@@ -1,13 +1,12 @@
 package io.stave.engine.io;
 
 /**
- * What is XORed onto a stored checksum to bind it to its place: 32 bits that depend on the kind of file, the store, the
- * file's id and the offset.
+ * Binds a checksum to its position. The 32-bit mask is derived from the file type, store id, file id and offset, and is
+ * XORed into the stored checksum.
  *
- * <p>Bytes copied to another place, in the same store or from another one, carry a right checksum and a wrong mask and
- * do not verify: a stale record, or a value that holds the image of a record, is never taken for a record. For messages
- * of equal length the XOR is the same as another initial value of the CRC, but one that need not be known before the
- * checksum is computed.
+ * <p>Bytes copied anywhere else, within a store or between stores, fail verification. A stale record, or a record
+ * embedded in a value, is therefore never accepted. For messages of equal length, the XOR is equivalent to a different
+ * initial CRC value, but can be applied after the CRC is computed.
  */
 public final class ChecksumMask {
 
@@ -15,19 +14,19 @@ public final class ChecksumMask {
 
     private ChecksumMask() {}
 
-    /** Returns what all masks of one file have in common: pass it to {@link #at}. */
+    /** Returns the per-file seed for {@link #at}. */
     public static long seed(long magic, StoreId storeId, long fileId) {
         return mix(mix(mix(mix(magic) ^ storeId.high()) ^ storeId.low()) ^ fileId);
     }
 
-    /** Returns the mask for a checksum over what starts at {@code offset}. */
+    /** Returns the mask for data that starts at {@code offset}. */
     public static int at(long seed, long offset) {
         return (int) mix(seed + offset * GOLDEN);
     }
 
     /**
-     * Stafford's "variant 13" of the 64-bit finalizer of MurmurHash3, as in SplitMix64: a bijection that scatters every
-     * bit.
+     * Stafford's variant 13 of the MurmurHash3 64-bit finalizer, as in SplitMix64. It is a bijection with full
+     * avalanche.
      */
     private static long mix(long bits) {
         long z = bits;

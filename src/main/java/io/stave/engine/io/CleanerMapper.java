@@ -12,12 +12,13 @@ import java.nio.channels.FileChannel.MapMode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps buffers and frees them by {@code Unsafe.invokeCleaner}, on Java 17 to 21, where it prints no warning. Reading
- * freed memory kills the JVM there, so what was lent is left to the collector (I9).
+ * Maps files on Java 17 to 21 and unmaps them with {@code Unsafe.invokeCleaner}, which prints no warning on those
+ * versions. A use after unmap crashes the JVM, so a mapping that was ever lent out is left to the garbage collector
+ * (I9).
  */
 final class CleanerMapper implements Mapper {
 
-    /** (ByteBuffer) void, or null where there is no such thing: then the collector frees all. */
+    /** (ByteBuffer) void. Null if unavailable, in which case the garbage collector does all unmapping. */
     private final @Nullable MethodHandle clean;
 
     private CleanerMapper(@Nullable MethodHandle clean) {
@@ -34,11 +35,11 @@ final class CleanerMapper implements Mapper {
                     .bindTo(instance.get(null));
             return new CleanerMapper(clean);
         } catch (ReflectiveOperationException | RuntimeException e) {
-            return collected(); // slower to free, no less correct
+            return collected(); // still correct, but frees memory later
         }
     }
 
-    /** Frees nothing by hand. */
+    /** Returns a mapper that leaves all unmapping to the garbage collector. */
     static CleanerMapper collected() {
         return new CleanerMapper(null);
     }
@@ -61,8 +62,8 @@ final class CleanerMapper implements Mapper {
     }
 
     /**
-     * Lending takes no lock, for readers do it. It first says so and then looks whether the memory is still there;
-     * releasing first takes the memory away and then looks whether it was lent: one of the two sees the other.
+     * Lending is on the read path, so it takes no lock. It sets {@code lent} and then reads {@code buffer}, while
+     * releasing clears {@code buffer} and then reads {@code lent}. At least one of the two sees the other's write.
      */
     private final class CleanerMapping implements Mapping {
         private final int length;
@@ -96,9 +97,9 @@ final class CleanerMapper implements Mapper {
             return buffer().slice(offset, length).asReadOnlyBuffer();
         }
 
-        /** What was ever lent is the collector's. */
+        /** Does nothing: a mapping that was ever lent out is left to the garbage collector. */
         @Override
-        public void giveBack() {}
+        public void endLoan() {}
 
         @Override
         public synchronized void release() {

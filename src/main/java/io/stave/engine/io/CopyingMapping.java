@@ -41,7 +41,7 @@ final class CopyingMapping implements Mapping {
     }
 
     @Override
-    public void giveBack() {}
+    public void endLoan() {}
 
     @Override
     public void release() {

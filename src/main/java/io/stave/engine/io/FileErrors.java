@@ -18,8 +18,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes what is wrong with a file. The channels of the JDK do not name it, and the message of many exceptions is
- * the path alone.
+ * Builds helpful messages for file errors. JDK channel exceptions omit the path, and many other exceptions give only
+ * the path.
  */
 public final class FileErrors {
 
@@ -27,23 +27,18 @@ public final class FileErrors {
 
     private FileErrors() {}
 
-    /**
-     * What is wrong with which file, for people.
-     *
-     * @param failure what an operation on a file has thrown
-     * @return the path and the reason
-     */
+    /** Returns a human-readable message with the path and the reason. */
     public static String describe(IOException failure) {
         if (failure instanceof FileSystemException known && known.getFile() != null && known.getReason() == null) {
-            return known.getFile() + ": " + words(known, known.getFile());
+            return known.getFile() + ": " + defaultReason(known, known.getFile());
         }
         String message = failure.getMessage();
         return message == null ? failure.toString() : message;
     }
 
     /**
-     * The same failure, of the same type, naming the file and the reason, ready to be thrown. A full disk gets a type
-     * of its own.
+     * Returns an exception of the same type whose message has the path and the reason. A full disk becomes a
+     * {@link NoSpaceException}.
      */
     static IOException named(Path file, IOException failure) {
         if (failure instanceof NoSpaceException
@@ -53,14 +48,14 @@ public final class FileErrors {
             return failure;
         }
         String reason = reason(failure);
-        if (NoSpaceException.means(reason)) {
+        if (NoSpaceException.isNoSpace(reason)) {
             NoSpaceException noSpace = new NoSpaceException(file.toString(), reason);
             noSpace.initCause(failure);
             return noSpace;
         }
         if (failure instanceof FileSystemException known) {
             FileSystemException named = ofSameType(known, file.toString());
-            // In place of a cause, which may name the file by a path that nobody knows.
+            // No cause is attached, because its message may contain an internal /proc/self/fd path.
             named.setStackTrace(failure.getStackTrace());
             return named;
         }
@@ -68,7 +63,7 @@ public final class FileErrors {
     }
 
     private static FileSystemException ofSameType(FileSystemException failure, String file) {
-        String reason = failure.getReason() == null ? words(failure, file) : failure.getReason();
+        String reason = failure.getReason() == null ? defaultReason(failure, file) : failure.getReason();
         if (failure instanceof NoSuchFileException) {
             return new NoSuchFileException(file, null, reason);
         }
@@ -83,7 +78,7 @@ public final class FileErrors {
                 : new FileSystemException(file, null, reason);
     }
 
-    /** What went wrong, without the file if the failure knows it apart. */
+    /** Returns the reason, without the path if the exception stores it separately. */
     static String reasonOf(IOException failure) {
         String reason = reason(failure);
         return reason == null ? failure.toString() : reason;
@@ -95,17 +90,17 @@ public final class FileErrors {
         }
         String message = failure.getMessage();
         if (failure instanceof FileNotFoundException && message != null && message.endsWith(")")) {
-            return message.substring(message.lastIndexOf('(') + 1, message.length() - 1); // behind the path
+            return message.substring(message.lastIndexOf('(') + 1, message.length() - 1); // the reason follows the path
         }
         return failure instanceof FileSystemException named ? named.getReason() : message;
     }
 
-    private static String words(FileSystemException failure, String file) {
+    private static String defaultReason(FileSystemException failure, String file) {
         if (failure instanceof NoSuchFileException) {
             return "no such file or directory";
         }
         if (failure instanceof FileAlreadyExistsException) {
-            return "there is a file of this name already";
+            return "file already exists";
         }
         if (failure instanceof AccessDeniedException) {
             return denied(file);
@@ -118,11 +113,11 @@ public final class FileErrors {
                 : failure.getClass().getSimpleName();
     }
 
-    /** Names the owner of the file and the user of this process, and what to do. */
+    /** Explains a permission error with the file's owner, the process's user, and a suggested fix. */
     private static String denied(String file) {
         try {
             Path whole = Path.of(file).toAbsolutePath();
-            Path barrier = barrier(whole);
+            Path barrier = deniedPath(whole);
             PosixFileAttributes attributes = Files.readAttributes(barrier, PosixFileAttributes.class);
             String owner = attributes.owner().getName();
             String user = user();
@@ -139,17 +134,17 @@ public final class FileErrors {
         if (owner.equals(user)) {
             return "Change its permissions with chmod.";
         }
-        // What belongs to root does so for a reason, and few programs should run as root.
+        // Do not suggest running as root or taking over root's files.
         return owner.equals("root")
-                ? "Take a file or directory of your own."
+                ? "Use a file or directory that you own."
                 : "Run it as " + owner + ", or change the owner with chown.";
     }
 
     /**
-     * Returns the first directory on the path that may not be entered; otherwise the file itself, or the directory that
-     * may not get a new one.
+     * Returns the path that denied access: the first directory that cannot be entered, the parent of a missing file, or
+     * the file itself.
      */
-    private static Path barrier(Path file) {
+    private static Path deniedPath(Path file) {
         Path last = file.getRoot();
         for (Path name : file) {
             if (last != null && !Files.isExecutable(last)) {
@@ -164,7 +159,7 @@ public final class FileErrors {
         return file;
     }
 
-    /** The user whose rights count, which is not always the one in the environment. */
+    /** The effective user, which may differ from the one in the environment. */
     private static String user() {
         try {
             return Files.getOwner(THIS_PROCESS).getName();

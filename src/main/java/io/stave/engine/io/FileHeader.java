@@ -9,19 +9,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * The first 64 bytes of every file of a store but LOCK and OWNER, little-endian:
+ * The 64-byte header shared by the binary files of a store. Little-endian:
  *
  * <pre>
  *   0       8     12                 28      36                         60     64
  *   +-------+-----+------------------+-------+--------------------------+------+
- *   | magic | ver |     store id     | file  |  24 bytes of the kind's  | crc  |
- *   | 8     | u32 |     16           | id u64|  own                     | u32  |
+ *   | magic | ver |     store id     | file  |  type-specific fields    | crc  |
+ *   | 8     | u32 |     16           | id u64|  24                      | u32  |
  *   +-------+-----+------------------+-------+--------------------------+------+
  * </pre>
  *
- * <p>The checksum is CRC32C of the 60 bytes before it. Magic, version and checksum keep their places in every version
- * to come: so a flipped bit in the version is found to be damage, and a version that verifies and is unknown was
- * written by a newer release.
+ * <p>The checksum is the CRC32C of the first 60 bytes. The magic, version and checksum will keep their offsets in all
+ * future versions. A bit flip in the version is therefore detected as corruption, and an unknown version with a valid
+ * checksum must come from a newer release.
  */
 public final class FileHeader {
 
@@ -29,30 +29,29 @@ public final class FileHeader {
     private static final int STORE_ID_OFFSET = VERSION_OFFSET + 4;
     private static final int ID_OFFSET = STORE_ID_OFFSET + StoreId.LENGTH;
 
-    /** Where the kind's own fields start. */
-    public static final int OWN_OFFSET = ID_OFFSET + 8;
+    /** The offset of the type-specific fields. */
+    public static final int FIELDS_OFFSET = ID_OFFSET + 8;
 
-    /** Bytes for the kind's own fields. */
-    public static final int OWN_LENGTH = 24;
+    /** The length of the type-specific fields. */
+    public static final int FIELDS_LENGTH = 24;
 
-    private static final int CHECKSUM_OFFSET = OWN_OFFSET + OWN_LENGTH;
+    private static final int CHECKSUM_OFFSET = FIELDS_OFFSET + FIELDS_LENGTH;
 
-    /** Bytes of the whole header. */
     public static final int LENGTH = CHECKSUM_OFFSET + 4;
 
     private FileHeader() {}
 
-    /** Returns the eight ASCII characters as the number that a little-endian buffer holds in their place. */
+    /** Converts eight ASCII characters to a little-endian magic number. */
     public static long magic(String eightCharacters) {
         byte[] bytes = eightCharacters.getBytes(StandardCharsets.US_ASCII);
         if (bytes.length != Long.BYTES) {
-            throw new IllegalArgumentException("a magic has 8 characters: " + eightCharacters);
+            throw new IllegalArgumentException("magic must have 8 characters: " + eightCharacters);
         }
         return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getLong();
     }
 
     /**
-     * Returns a header in a new little-endian buffer. The caller adds the fields of the kind, then calls
+     * Returns a new little-endian header buffer. The caller adds the type-specific fields and then calls
      * {@link #writeChecksum}.
      */
     public static ByteBuffer begin(long magic, int version, StoreId storeId, long id) {
@@ -62,17 +61,16 @@ public final class FileHeader {
         return header;
     }
 
-    /** Writes the checksum. */
     public static void writeChecksum(ByteBuffer header) {
         header.putInt(CHECKSUM_OFFSET, checksum(header));
     }
 
     /**
-     * Reads the first {@link #LENGTH} bytes of a file and verifies all but the identity.
+     * Reads a file's header and verifies everything except its identity.
      *
-     * @return the header, little-endian, at position 0
-     * @throws CorruptionException if the file is too short, has another magic or a checksum that does not verify
-     * @throws FormatVersionException if the header verifies and its version is not in 1..{@code newest}
+     * @return the little-endian header, at position 0
+     * @throws CorruptionException if the file is too short, or the magic or checksum is wrong
+     * @throws FormatVersionException if the header is intact but its version is not in 1..{@code newest}
      */
     public static ByteBuffer read(ReadableFile file, long magic, int newest) throws IOException {
         ByteBuffer header = ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN);
@@ -82,7 +80,7 @@ public final class FileHeader {
         return header;
     }
 
-    /** Verifies the header at the start of {@code header}, a little-endian buffer; throws as {@link #read}. */
+    /** Verifies the header at the start of a little-endian buffer. Throws like {@link #read}. */
     public static void verify(ByteBuffer header, String file, long magic, int newest) {
         if (header.limit() < LENGTH) {
             throw new CorruptionException(file, 0, "a header of " + LENGTH + " bytes", header.limit() + " bytes");
@@ -105,7 +103,7 @@ public final class FileHeader {
         }
     }
 
-    /** Checks that a verified header belongs to this file of this store; throws {@link CorruptionException} if not. */
+    /** Throws {@link CorruptionException} unless a verified header has the expected store id and file id. */
     public static void verifyIdentity(ByteBuffer header, String file, StoreId storeId, long id) {
         StoreId foundStore = storeId(header);
         if (!foundStore.equals(storeId)) {
@@ -114,7 +112,7 @@ public final class FileHeader {
                     STORE_ID_OFFSET,
                     "store id " + storeId,
                     foundStore + ", a file of another store",
-                    "Put back the file that belongs here, or restore a backup.");
+                    "Put the original file back, or restore a backup.");
         }
         if (id(header) != id) {
             throw new CorruptionException(
@@ -122,11 +120,10 @@ public final class FileHeader {
                     ID_OFFSET,
                     "file id " + id,
                     id(header) + ", a file that was renamed",
-                    "Give the file its own name back, or restore a backup.");
+                    "Rename the file back, or restore a backup.");
         }
     }
 
-    /** The format version. */
     public static int version(ByteBuffer header) {
         return header.getInt(VERSION_OFFSET);
     }
@@ -136,7 +133,6 @@ public final class FileHeader {
         return StoreId.get(header, STORE_ID_OFFSET);
     }
 
-    /** The file's own id. */
     public static long id(ByteBuffer header) {
         return header.getLong(ID_OFFSET);
     }
@@ -151,7 +147,7 @@ public final class FileHeader {
         return String.format("%08x", checksum);
     }
 
-    /** The eight bytes as text, a dot for what cannot be printed. */
+    /** Formats a magic number as text, with a dot for each unprintable byte. */
     private static String text(long magic) {
         StringBuilder text = new StringBuilder(Long.BYTES);
         for (int i = 0; i < Long.BYTES; i++) {

@@ -8,18 +8,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A window that slides over a file and shows any range of it that fits in memory; for reading a file from front to
- * back, each byte once.
+ * A sliding read buffer for sequential file scans, which reads each byte once.
  *
- * <p>Reads go through {@link ReadableFile#read} and never through a mapping, so what is in the window is a copy that
- * may be passed to a checksum intrinsic (I9). The window is on the heap and no larger than the range being read, so it
- * may be abandoned without {@link #close}. Reusable for other files, to save the allocation; not thread-safe.
+ * <p>It uses {@link ReadableFile#read} instead of a mapping, so its content is a copy that is safe to pass to a
+ * checksum intrinsic (I9). The buffer is on the heap and no larger than the range being read, so {@link #close} is
+ * optional. Reusable across files to avoid reallocation. Not thread-safe.
  */
 public final class FileWindow {
 
     /**
-     * The bytes visible at a time, unless a longer range is requested or kept. Small enough for the processor's cache,
-     * and for G1 to allocate as an ordinary object.
+     * The window size, unless a longer range is loaded or retained. Small enough to fit in the CPU cache and to avoid a
+     * G1 humongous allocation.
      */
     public static final int CAPACITY = 256 * 1024;
 
@@ -38,10 +37,10 @@ public final class FileWindow {
     private long start;
     private int filled;
 
-    /** The bytes from this offset on stay in the window. */
+    /** Bytes from this offset onward are retained when the window slides. */
     private long kept;
 
-    /** Turns to the first {@code newLimit} bytes of a file; a shorter file ends where it ends. */
+    /** Switches to the first {@code newLimit} bytes of a file, which may be shorter than that. */
     public void open(ReadableFile newFile, long newLimit) {
         file = newFile;
         limit = newLimit;
@@ -51,7 +50,9 @@ public final class FileWindow {
         buffer = Objects.requireNonNullElse(reusable.get(), EMPTY);
     }
 
-    /** Forgets the file, which stays open. The memory is reused unless it is garbage collected first. */
+    /**
+     * Drops the reference to the file without closing it. The buffer is reused unless it is garbage collected first.
+     */
     public void close() {
         file = null;
         limit = 0;
@@ -60,9 +61,9 @@ public final class FileWindow {
     }
 
     /**
-     * Makes {@code length} bytes from {@code offset} on visible, and more behind them.
+     * Loads {@code length} bytes at {@code offset}, and reads ahead.
      *
-     * @return false if the limit or the end of the file comes first
+     * @return false if the range extends past the limit or the end of the file
      */
     public boolean load(long offset, int length) throws IOException {
         if (offset >= start && offset + length <= start + filled) {
@@ -76,29 +77,29 @@ public final class FileWindow {
     }
 
     /**
-     * Keeps the bytes from {@code offset} on in the window, as long as there is space for them beside what is loaded;
-     * until the next call.
+     * Retains the bytes from {@code offset} onward during later loads, as long as they fit. Replaces the previous
+     * call's offset.
      */
     public void keep(long offset) {
         kept = offset;
     }
 
-    /** Whether the window begins at {@code offset} or before it. */
+    /** Whether the window starts at or before {@code offset}. */
     public boolean reachesBackTo(long offset) {
         return start <= offset;
     }
 
-    /** The memory of the window, little-endian, for absolute access. Each {@link #load} may replace it. */
+    /** The window's little-endian buffer, for absolute access. Any {@link #load} may replace it. */
     public ByteBuffer buffer() {
         return buffer;
     }
 
-    /** Where the byte at {@code offset} of the file lies in {@link #buffer()}. */
+    /** Translates a file offset to a position in {@link #buffer()}. */
     public int position(long offset) {
         return (int) (offset - start);
     }
 
-    /** The offset after the last visible byte. */
+    /** The file offset just past the last loaded byte. */
     public long end() {
         return start + filled;
     }
@@ -125,7 +126,7 @@ public final class FileWindow {
         }
     }
 
-    /** Returns the present buffer, or a larger one. Doubles, so that a growing file causes few allocations. */
+    /** Returns the current buffer or a larger one. The size doubles, so that a growing file causes few allocations. */
     private ByteBuffer bufferFor(int needed, long remaining) {
         int capacity = buffer.capacity();
         if (capacity >= Math.max(needed, Math.min(CAPACITY, remaining))) {

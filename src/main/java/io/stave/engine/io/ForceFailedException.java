@@ -4,22 +4,16 @@ import java.io.IOException;
 import java.io.Serial;
 
 /**
- * A force of a file or of the directory failed, for whatever reason: a full disk too. It must never be tried again: the
- * kernel has dropped the dirty pages, so the next force succeeds while the data is gone (I8).
+ * Signals a failed fsync of a file or directory, for any reason, including a full disk. It must never be retried: the
+ * kernel has dropped the dirty pages, so the next fsync succeeds even though the data is lost (I8).
  */
 public final class ForceFailedException extends IOException {
 
-    /** The exception is written as Java writes any other. */
     @Serial
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Creates the exception.
-     *
-     * @param name the file or directory that was forced
-     * @param cause what the operating system said
-     */
+    /** Creates an exception for the file or directory {@code name}. */
     public ForceFailedException(String name, IOException cause) {
-        super(name + ": force failed: " + FileErrors.reasonOf(cause), cause);
+        super(name + ": fsync failed: " + FileErrors.reasonOf(cause), cause);
     }
 }

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** The name that this machine had when it was first asked for, found without asking the network (I12). */
+/** The local host name, determined once and without a network lookup (I12). */
 public final class HostName {
 
     private static final Path KERNEL = Path.of("/proc/sys/kernel/hostname");
@@ -13,7 +13,7 @@ public final class HostName {
 
     private HostName() {}
 
-    /** The name as the kernel or the environment has it, or "unknown". */
+    /** Returns the name from the kernel or the environment, or "unknown". */
     public static String get() {
         return NAME;
     }
@@ -22,7 +22,7 @@ public final class HostName {
         try {
             return Files.readString(KERNEL, StandardCharsets.UTF_8).strip();
         } catch (IOException e) {
-            // Not Linux, or /proc is not mounted: the environment may know.
+            // Not Linux, or /proc is not mounted.
             return System.getenv().getOrDefault("HOSTNAME", System.getenv().getOrDefault("COMPUTERNAME", "unknown"));
         }
     }

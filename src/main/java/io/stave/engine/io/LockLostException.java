@@ -5,23 +5,16 @@ import java.io.Serial;
 import java.nio.file.Path;
 
 /**
- * The directory, or the lock that was held on it, may belong to another process now. Nothing was changed, and nothing
- * may be changed any more.
+ * Signals that the directory or its lock may now belong to another process. The operation changed nothing, and no
+ * further changes are allowed.
  */
 public final class LockLostException extends IOException {
 
-    /** The exception is written as Java writes any other. */
     @Serial
     private static final long serialVersionUID = 1L;
 
-    /**
-     * Creates the exception.
-     *
-     * @param directory the directory that was locked
-     * @param reason what has happened to it
-     */
+    /** Creates an exception for the locked {@code directory}. */
     public LockLostException(Path directory, String reason) {
-        super(directory + ": " + reason
-                + ". So another process may write there now, and this one changes nothing more");
+        super(directory + ": " + reason + ". Another process may be writing there, so this one has stopped writing");
     }
 }

@@ -4,21 +4,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The first bytes of a file, read through its mapping, which still works when the file was deleted. Each read copies,
- * so the bytes may be passed to a checksum intrinsic (I9). Closing it leaves the mapping open; the owner of the mapping
- * must not release it meanwhile.
+ * A {@link ReadableFile} backed by a mapping, which remains readable after the file is deleted. Reads copy the data, so
+ * it is safe to pass to a checksum intrinsic (I9). Closing does not release the mapping, which its owner must keep
+ * alive while this is in use.
  */
 public final class MappedFile implements ReadableFile {
 
     private final String name;
     private final Mapping mapping;
 
-    /**
-     * Reads through a mapping.
-     *
-     * @param name the name of the file
-     * @param mapping what shows its first bytes
-     */
     public MappedFile(String name, Mapping mapping) {
         this.name = name;
         this.mapping = mapping;
@@ -29,7 +23,7 @@ public final class MappedFile implements ReadableFile {
         return name;
     }
 
-    /** {@inheritDoc} As far as it is mapped. */
+    /** Returns the mapped length. */
     @Override
     public long length() {
         return mapping.buffer().capacity();
@@ -47,17 +41,17 @@ public final class MappedFile implements ReadableFile {
         } catch (InternalError e) {
             throw new IOException(
                     name + ": the " + length + " bytes at offset " + position
-                            + " cannot be read; the disk failed or somebody truncated the file",
+                            + " cannot be read; the disk failed or the file was truncated",
                     e);
         }
         target.position(target.position() + length);
         return length;
     }
 
-    /** Not to be called: it is a mapping already. */
+    /** Not supported, since the file is already mapped. */
     @Override
     public Mapping map(long position, long length) {
-        throw new UnsupportedOperationException(name + " is mapped already");
+        throw new UnsupportedOperationException(name + " is already mapped");
     }
 
     @Override

@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileChannel.MapMode;
 
-/** The way in which the running version of Java maps files and frees the memory. */
+/** The strategy for mapping and unmapping files, which depends on the Java version. */
 interface Mapper {
 
-    /** The best way this Java has. */
+    /** The best strategy for this JVM. */
     Mapper BEST = WindowsFiles.IS_WINDOWS ? new UninterruptibleMapper(choose()) : choose();
 
     /**
-     * Maps a part of a file. Read-only mappings are of the length the caller has checked; private ones may be longer
-     * than the file, which then grows.
+     * Maps part of a file. The caller checks the length of a read-only mapping. A private mapping may extend past the
+     * end of the file, which then grows.
      *
      * @throws java.nio.channels.ClosedByInterruptException if the thread is interrupted, which also closes the channel
      */
@@ -23,7 +23,7 @@ interface Mapper {
             try {
                 return ArenaMapper.link();
             } catch (ReflectiveOperationException e) {
-                return CleanerMapper.collected(); // the other way prints warnings there
+                return CleanerMapper.collected(); // Unsafe prints warnings on these versions
             }
         }
         return CleanerMapper.link();

@@ -19,19 +19,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Private memory from a file that is never written.
+ * Allocates off-heap memory as private mappings of a file that is never written.
  *
- * <p>Direct buffers are limited to the size of the heap unless a flag says otherwise; private mappings are not. A write
- * to a private mapping copies the page and never reaches the file. So all allocations map the same region of one sparse
- * file without blocks, which has no name any more and disappears with the process.
+ * <p>Direct buffers are capped at the heap size by default, but private mappings are not. Writes to them are
+ * copy-on-write and never reach the file, so all allocations can map the same region of one sparse, unlinked file that
+ * disappears with the process.
  *
- * <p>A page that was not copied yet still belongs to the file. If the file system fails, touching it is a fault in
- * whatever thread does so; this happens on xfs after a forced shutdown, and not on ext4. So each page is copied at
- * once, and from then on the memory depends on no disk. The callers use all of it anyway.
+ * <p>A page stays backed by the file until it is first written. If the file system fails, touching such a page faults
+ * in an arbitrary thread (seen on XFS after a forced shutdown, but not on ext4). Every page is therefore touched at
+ * allocation, after which the memory does not depend on any disk. Callers use all of it anyway.
  *
- * <p>On tmpfs even reading a hole of a file takes a page of the file system, and if there is none the process gets a
- * SIGBUS. So tmpfs is used only if nothing else works, and there the file is filled with zeros before it is mapped: a
- * full disk is then an exception here and no fault later.
+ * <p>On tmpfs, even reading a hole allocates a page, and raises SIGBUS if the file system is full. So tmpfs is a last
+ * resort, and there the file is zero-filled before it is mapped, which turns a later fault into an exception now.
  */
 final class MemoryFile implements Closeable {
 
@@ -42,49 +41,49 @@ final class MemoryFile implements Closeable {
     /** Small, because the JDK caches a native buffer of this size for each thread that writes. */
     private static final int FILL_STEP = 16 * 1024;
 
-    /** A region reserves so many times the addresses that are needed, to serve larger allocations later. */
-    private static final long ADDRESSES = 4;
+    /** Regions reserve this multiple of the requested address space, so that larger allocations can reuse them. */
+    private static final long ADDRESS_SPACE_FACTOR = 4;
 
     private static final AtomicLong NEXT = new AtomicLong();
 
-    private final SpareMemory spare = new SpareMemory();
-    private final List<Path> places;
+    private final MemoryPool spare = new MemoryPool();
+    private final List<Path> directories;
 
-    /** The directory of the store, where a leftover file can only be ours; null if it is not among the places. */
+    /** The store directory, where any leftover file must be ours. Null if it is not a candidate. */
     private final @Nullable Path own;
 
-    /** The open file, of the place it was possible in. Guarded by this, like the three below. */
+    /** The open backing file. Guarded by this, as are the next three fields. */
     private @Nullable FileChannel channel;
 
-    private volatile Path file; // for messages without the lock too
+    private volatile Path file; // also read without the lock, for messages
     private boolean filled;
     private long length;
 
-    /** Tries the store's directory first: it has space, and is on a disk. */
+    /** Tries the store directory first, since it has space and is on a disk. */
     MemoryFile(Path storeDirectory) {
-        this(Stream.concat(Stream.of(storeDirectory), elsewhere()).toList(), storeDirectory);
+        this(Stream.concat(Stream.of(storeDirectory), fallbackDirectories()).toList(), storeDirectory);
     }
 
-    /** Tries the places in this order. */
+    /** Tries the directories in the given order. */
     MemoryFile(List<Path> places) {
         this(places, null);
     }
 
     private MemoryFile(List<Path> places, @Nullable Path own) {
-        this.places = List.copyOf(places);
+        this.directories = List.copyOf(places);
         this.own = own;
-        this.file = this.places.isEmpty() ? Path.of(PREFIX) : this.places.get(0);
+        this.file = this.directories.isEmpty() ? Path.of(PREFIX) : this.directories.get(0);
     }
 
-    /** Memory from anywhere but the store's directory, in which nothing may be created. */
+    /** Returns an allocator that never creates a file in the store directory. */
     static MemoryFile outside(Path storeDirectory) {
         Path store = storeDirectory.toAbsolutePath().normalize();
-        return new MemoryFile(elsewhere()
+        return new MemoryFile(fallbackDirectories()
                 .filter(place -> !place.toAbsolutePath().normalize().startsWith(store))
                 .toList());
     }
 
-    private static Stream<Path> elsewhere() {
+    private static Stream<Path> fallbackDirectories() {
         return Stream.of(
                 Path.of(System.getProperty("java.io.tmpdir", ".")),
                 Path.of("/var/tmp"),
@@ -94,7 +93,7 @@ final class MemoryFile implements Closeable {
     Mapping allocate(long bytes) {
         if (bytes < 1 || bytes > StoreDirectory.MAX_MAPPING) {
             throw new IllegalArgumentException(
-                    "can allocate 1 to " + StoreDirectory.MAX_MAPPING + " bytes, not " + bytes);
+                    "allocation must be 1 to " + StoreDirectory.MAX_MAPPING + " bytes, not " + bytes);
         }
         int length = (int) bytes;
         boolean interrupted = Thread.interrupted();
@@ -108,7 +107,7 @@ final class MemoryFile implements Closeable {
                 }
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("cannot allocate " + bytes + " bytes of memory outside the heap", e);
+            throw new UncheckedIOException("cannot allocate " + bytes + " bytes of off-heap memory", e);
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -116,26 +115,23 @@ final class MemoryFile implements Closeable {
         }
     }
 
-    /**
-     * When a file is open, callers allocate without the lock, so that they copy their pages at the same time, which
-     * takes longest.
-     */
+    /** Once the file is open, pages are touched outside the lock, so that the slowest step runs in parallel. */
     private MemoryRegion map(int bytes) throws IOException {
         MemoryRegion region;
         synchronized (this) {
             FileChannel open = channel;
             if (open == null || !open.isOpen()) {
-                return mapInFirstPossible(bytes);
+                return mapInFirstUsable(bytes);
             }
             region = mapIn(open, bytes);
         }
         return prepared(region, bytes);
     }
 
-    private MemoryRegion mapInFirstPossible(int bytes) throws IOException {
+    private MemoryRegion mapInFirstUsable(int bytes) throws IOException {
         IOException failure = null;
         for (boolean fill : new boolean[] {false, true}) {
-            for (Path place : places) {
+            for (Path place : directories) {
                 try {
                     if (inMemory(place) == fill) {
                         return prepared(mapIn(create(place, fill), bytes), bytes);
@@ -148,7 +144,7 @@ final class MemoryFile implements Closeable {
                 }
             }
         }
-        throw failure == null ? new IOException("no directory to take it from: " + places) : failure;
+        throw failure == null ? new IOException("no usable directory for the backing file: " + directories) : failure;
     }
 
     private static IOException suppressing(IOException latest, @Nullable IOException earlier) {
@@ -161,7 +157,7 @@ final class MemoryFile implements Closeable {
 
     private FileChannel create(Path place, boolean fill) throws IOException {
         if (place.equals(own)) {
-            removeLeftovers(place); // elsewhere such a name may be anybody's
+            removeLeftovers(place); // elsewhere, such a file may belong to another process
         }
         file = place.resolve(PREFIX + ProcessHandle.current().pid() + "-" + NEXT.getAndIncrement() + SUFFIX);
         FileChannel created = FileChannel.open(
@@ -170,7 +166,7 @@ final class MemoryFile implements Closeable {
                 StandardOpenOption.SPARSE,
                 StandardOpenOption.READ,
                 StandardOpenOption.WRITE,
-                StandardOpenOption.DELETE_ON_CLOSE); // on Linux and macOS: deleted at once
+                StandardOpenOption.DELETE_ON_CLOSE); // unlinks immediately on Linux and macOS
         channel = created;
         filled = fill;
         length = 0;
@@ -183,7 +179,7 @@ final class MemoryFile implements Closeable {
                 fill(open, bytes);
                 return new MemoryRegion(Mapper.BEST.map(open, MapMode.PRIVATE, 0, bytes));
             }
-            return new MemoryRegion(mapSpaciously(open, bytes));
+            return new MemoryRegion(mapWithHeadroom(open, bytes));
         } catch (ClosedByInterruptException e) {
             throw e;
         } catch (IOException e) {
@@ -191,13 +187,14 @@ final class MemoryFile implements Closeable {
         }
     }
 
-    private static Mapping mapSpaciously(FileChannel open, int bytes) throws IOException {
+    private static Mapping mapWithHeadroom(FileChannel open, int bytes) throws IOException {
         try {
-            return Mapper.BEST.map(open, MapMode.PRIVATE, 0, Math.min(ADDRESSES * bytes, StoreDirectory.MAX_MAPPING));
+            return Mapper.BEST.map(
+                    open, MapMode.PRIVATE, 0, Math.min(ADDRESS_SPACE_FACTOR * bytes, StoreDirectory.MAX_MAPPING));
         } catch (ClosedByInterruptException e) {
             throw e;
         } catch (IOException e) {
-            // Addresses may be short where memory is not.
+            // Address space may be limited even when memory is not.
             return Mapper.BEST.map(open, MapMode.PRIVATE, 0, bytes);
         }
     }
@@ -212,7 +209,7 @@ final class MemoryFile implements Closeable {
         }
     }
 
-    /** Extends the file by zeros up to this length. If the disk is full, the file keeps its old length. */
+    /** Zero-fills the file up to this length. On a full disk, restores the old length. */
     private void fill(FileChannel open, long bytes) throws IOException {
         ByteBuffer zeros = ByteBuffer.allocate(FILL_STEP);
         try {
@@ -233,7 +230,7 @@ final class MemoryFile implements Closeable {
         try {
             return IN_MEMORY.contains(Files.getFileStore(place).type());
         } catch (IOException | SecurityException e) {
-            return false; // unknown: as good as any other
+            return false; // unknown type, so assume a disk
         }
     }
 
@@ -247,7 +244,9 @@ final class MemoryFile implements Closeable {
         }
     }
 
-    /** Closes the file and frees what is spare; what was allocated stays. The next allocation opens another file. */
+    /**
+     * Closes the file and frees pooled memory. Live allocations stay valid, and the next allocation opens a new file.
+     */
     @Override
     public synchronized void close() throws IOException {
         spare.close();

@@ -3,13 +3,13 @@ package io.stave.engine.io;
 import java.nio.ByteBuffer;
 
 /**
- * A private mapping whose first part is in use. The rest takes only addresses until it is needed.
+ * A private mapping of which only a prefix is in use. The rest is reserved address space.
  *
- * <p>Not thread-safe: it belongs to its user, or to the {@link SpareMemory}.
+ * <p>Not thread-safe. It is owned by either its user or the {@link MemoryPool}.
  */
 final class MemoryRegion {
 
-    static final int PAGE = 4096; // the smallest there is; larger ones are touched more often than needed
+    static final int PAGE = 4096; // the minimum page size; larger pages are merely touched more than once
     private static final byte[] ZEROS = new byte[64 * 1024];
 
     private final Mapping mapping;
@@ -19,12 +19,12 @@ final class MemoryRegion {
         this.mapping = mapping;
     }
 
-    /** The bytes that there are addresses for. */
+    /** The reserved address space in bytes. */
     int length() {
         return mapping.length();
     }
 
-    /** The bytes that take memory. */
+    /** The bytes backed by physical memory. */
     int touched() {
         return touched;
     }
@@ -34,10 +34,9 @@ final class MemoryRegion {
     }
 
     /**
-     * Makes the first bytes zeros, and every page of them ours, by a store into each, while a fault is still an
-     * exception for whoever allocates.
+     * Zeroes the first {@code bytes} and touches each new page, so that any fault surfaces in the allocating thread.
      *
-     * @throws InternalError if the file system cannot back them
+     * @throws InternalError if the file system cannot back the pages
      */
     void prepare(int bytes) {
         ByteBuffer buffer = mapping.buffer();

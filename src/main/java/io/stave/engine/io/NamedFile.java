@@ -13,28 +13,28 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open file that is opened again by its name where a {@code FileChannel} is needed, which an interrupt may close:
- * for mappings and transfers. If another file has got the name meanwhile, that is noticed.
+ * Reopens an open file by name for mapping and transfers, which need an interruptible {@code FileChannel}. Detects when
+ * the name has come to refer to a different file.
  */
 final class NamedFile {
 
-    private final HeldDirectory directory;
+    private final PinnedDirectory directory;
     private final String name;
     private final @Nullable Object key;
 
-    /** The file that has this name now. */
-    NamedFile(HeldDirectory directory, String name) throws IOException {
+    /** Binds to the file that currently has this name. */
+    NamedFile(PinnedDirectory directory, String name) throws IOException {
         this.directory = directory;
         this.name = name;
         this.key = directory.fileKey(name);
     }
 
-    /** For messages. */
+    /** The path to use in messages. */
     Path path() {
         return directory.path().resolve(name);
     }
 
-    /** Opens the file once more, by its name. */
+    /** Reopens the file by name. */
     FileChannel open(Set<? extends OpenOption> options) throws IOException {
         return directory.use(name, file -> FileChannel.open(file, options));
     }
@@ -51,20 +51,20 @@ final class NamedFile {
 
     /** The failure to report if the name now belongs to another file. */
     NoSuchFileException replaced() {
-        return new NoSuchFileException(path().toString(), null, "another file has got this name since it was opened");
+        return new NoSuchFileException(path().toString(), null, "the file was replaced after it was opened");
     }
 
-    /** Whether the file still has its name, as far as the file system can tell files apart. */
-    boolean known() throws IOException {
+    /** Whether the name provably still refers to this file. */
+    boolean isSameFile() throws IOException {
         return key != null && key.equals(directory.fileKey(name));
     }
 
     /**
-     * Extends the file without writing a byte; returns whether that was possible. A write at the end would do too, but
-     * would take a page.
+     * Tries to extend the file without writing, since a write at the end would allocate a page. Returns whether it
+     * succeeded.
      */
-    boolean lengthen(long length) throws IOException {
-        if (!known()) {
+    boolean tryExtend(long length) throws IOException {
+        if (!isSameFile()) {
             return false;
         }
         return directory.use(name, file -> {
@@ -76,8 +76,8 @@ final class NamedFile {
     }
 
     /**
-     * Maps a part of the file. An interrupt closes a channel that is mapping: then it is done again with another, and
-     * the flag is restored at the end (I13).
+     * Maps part of the file. If an interrupt closes the channel, retries with a new one and restores the flag
+     * afterwards (I13).
      */
     Mapping map(MapMode mode, long position, long length) throws IOException {
         boolean interrupted = Thread.interrupted();
@@ -101,7 +101,7 @@ final class NamedFile {
                 ? Set.of(StandardOpenOption.READ)
                 : Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE);
         try (FileChannel fresh = open(options)) {
-            if (key != null && !known()) {
+            if (key != null && !isSameFile()) {
                 throw replaced();
             }
             return Mapper.BEST.map(fresh, mode, position, length);

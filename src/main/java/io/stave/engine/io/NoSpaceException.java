@@ -10,52 +10,42 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The disk, or the quota of the user, is full. Its message names the file and holds the reason of the operating system.
- */
+/** Signals a full disk or an exceeded quota. The message has the path and the operating system's reason. */
 public final class NoSpaceException extends FileSystemException {
-    /** What Linux and macOS say for ENOSPC, in English. */
+    /** The English ENOSPC message of Linux and macOS. */
     public static final String NO_SPACE = "No space left on device";
 
-    /** The exception is written as Java writes any other. */
     @Serial
     private static final long serialVersionUID = 1L;
 
-    /** On Linux each write to it fails with ENOSPC. */
+    /** On Linux, every write to this device fails with ENOSPC. */
     private static final String ALWAYS_FULL = "/dev/full";
 
     /**
-     * The word for a quota in the languages of glibc. No other error of a file has it, and there is no file that tells
-     * the local text, as there is for a full disk.
+     * The word "quota" in glibc's translations. No other file error contains it, and there is no equivalent of
+     * /dev/full from which to obtain the localized message.
      */
     private static final Pattern QUOTA = Pattern.compile(
             "quot|kvot|kvót|квот|cuota|cota |kotası|kiintiö|limit dyskowy|όριο χρήσης|hạn ngạch|制限|限额|配額|할당량",
             Pattern.CASE_INSENSITIVE | Pattern.UNICODE_CASE);
 
-    /** What this system says for ENOSPC, in the language of the process; null until somebody had to know. */
+    /** The localized ENOSPC message, or null until first needed. */
     private static volatile @Nullable String localText;
 
-    /**
-     * Creates the exception.
-     *
-     * @param file the file that could not grow
-     * @param reason what the operating system said
-     */
+    /** Creates an exception for {@code file}, with the operating system's message as the reason. */
     public NoSpaceException(String file, @Nullable String reason) {
         super(file, null, reason == null ? NO_SPACE : reason);
     }
 
     /**
-     * Java knows the error only by its text, which is in the language of the process.
-     *
-     * @param reason what the operating system said
-     * @return true if it means that there is no space
+     * Whether an operating system message means that there is no space. Java exposes only the localized text, not the
+     * error code.
      */
-    static boolean means(@Nullable String reason) {
-        return reason != null && means(reason, localText());
+    static boolean isNoSpace(@Nullable String reason) {
+        return reason != null && isNoSpace(reason, localText());
     }
 
-    static boolean means(String reason, @Nullable String localText) {
+    static boolean isNoSpace(String reason, @Nullable String localText) {
         String text = reason.toLowerCase(Locale.ROOT);
         return text.contains("no space left on device")
                 || text.contains("not enough space")
@@ -63,7 +53,10 @@ public final class NoSpaceException extends FileSystemException {
                 || reason.equals(localText);
     }
 
-    /** Asks the system, again if it could not be asked before: the process may have been out of file handles. */
+    /**
+     * Returns the localized ENOSPC message. A failed probe is not cached, since the process may have been out of file
+     * descriptors.
+     */
     static @Nullable String localText() {
         String known = localText;
         if (known == null) {
@@ -84,7 +77,7 @@ public final class NoSpaceException extends FileSystemException {
                 return e.getMessage();
             }
         } catch (IOException | SecurityException e) {
-            return null; // not permitted, or out of file handles
+            return null; // not permitted, or out of file descriptors
         }
         return null;
     }

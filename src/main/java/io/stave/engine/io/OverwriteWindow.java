@@ -7,25 +7,24 @@ import java.nio.channels.FileChannel.MapMode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a file that is just being overwritten, mapped, so that writing a few bytes costs no system call.
+ * A writable mapping of the part of a file being overwritten, which lets small writes skip the system call.
  *
- * <p>Unlike {@code write}, a store into a mapping cannot report a failure. So it is used only for bytes that were
- * written before and have disk space. Even then a copy-on-write file system may need new space, and a disk may fail to
- * read a page back. The store is dropped then, and the JDK throws an {@code InternalError}, on Java 17 perhaps much
- * later. So each page is checked after the store. After the first failure of a store or mapping everything is written
- * through the channel, which reports what is wrong.
+ * <p>Unlike {@code write}, a store to a mapping cannot report an error, so this is used only for bytes that already
+ * have disk space. Even then, a copy-on-write file system may need new space, or reading a page back may fail. The
+ * store is then dropped and the JDK throws {@code InternalError}, possibly much later on Java 17. Each page is
+ * therefore read back after the store. After the first failure, all writes go through the channel, which reports the
+ * real error.
  *
- * <p>The window is a block of the {@link PageCache}: one page fault serves for all of it, if it was written in one
- * piece.
+ * <p>The window is one {@link PageCache} block, which takes a single page fault if it was written with one call.
  *
- * <p>Thread-safe: nothing is stored after it was closed, which would kill the JVM (I9).
+ * <p>Thread-safe, so that no store follows {@link #close}, which would crash the JVM (I9).
  */
 final class OverwriteWindow implements Closeable {
 
-    private static final int PAGE = 4096; // the smallest there is; larger ones are looked at more often than needed
+    private static final int PAGE = 4096; // the minimum page size; larger pages are merely checked more than once
 
-    /** Elsewhere it is not certain that a force of the file takes what was stored along. */
-    private static final boolean FORCED_WITH_THE_FILE =
+    /** On other systems, fsync is not guaranteed to cover writes made through a mapping. */
+    private static final boolean FSYNC_COVERS_MAPPINGS =
             System.getProperty("os.name", "").startsWith("Linux");
 
     private final NamedFile file;
@@ -34,17 +33,17 @@ final class OverwriteWindow implements Closeable {
     // Guarded by this.
     private @Nullable Mapping mapping;
     private long start;
-    private boolean useless = !FORCED_WITH_THE_FILE;
+    private boolean disabled = !FSYNC_COVERS_MAPPINGS;
 
     OverwriteWindow(NamedFile file, PositionalChannel channel) {
         this.file = file;
         this.channel = channel;
     }
 
-    /** Writes all that remains in the buffer over bytes that are there. */
+    /** Overwrites existing bytes with the buffer's remaining content. */
     synchronized void write(ByteBuffer source, long position) throws IOException {
         long at = position;
-        while (source.hasRemaining() && !useless) {
+        while (source.hasRemaining() && !disabled) {
             int stored = store(source, at);
             source.position(source.position() + stored);
             at += stored;
@@ -53,30 +52,30 @@ final class OverwriteWindow implements Closeable {
     }
 
     /**
-     * Stores as much as lies in the window at this offset, and returns how much that is; 0 if it is of no use any more.
+     * Writes as much as fits in the window at this offset, and returns the count. On failure, disables the window and
+     * returns 0.
      */
     private int store(ByteBuffer source, long at) {
         try {
-            ByteBuffer mapped = at(at);
+            ByteBuffer mapped = mappingAt(at);
             int to = (int) (at - start);
             int count = Math.min(source.remaining(), mapped.capacity() - to);
             mapped.put(to, source, source.position(), count);
-            if (arrived(source, mapped, to, count)) {
+            if (verifyStored(source, mapped, to, count)) {
                 return count;
             }
-            // The error may be still to come: at the latest a call into native code has it thrown, and better here than
-            // anywhere else.
+            // An InternalError may be pending. A native call forces it to be thrown here, where it is caught.
             long unused = channel.length();
         } catch (IOException | InternalError e) {
-            // The channel will say what is wrong, if it still is.
+            // The channel write will report the error if it persists.
         }
         release();
-        useless = true;
+        disabled = true;
         return 0;
     }
 
-    /** The mapping that shows this offset. */
-    private ByteBuffer at(long offset) throws IOException {
+    /** Returns the mapping that covers this offset. */
+    private ByteBuffer mappingAt(long offset) throws IOException {
         Mapping present = mapping;
         if (present == null || offset < start || offset - start >= present.length()) {
             present = move(offset);
@@ -89,7 +88,7 @@ final class OverwriteWindow implements Closeable {
         long length = channel.length();
         if (offset >= length) {
             throw new IOException(
-                    file.path() + ": there is nothing to write over at offset " + offset + " of " + length);
+                    file.path() + ": cannot overwrite at offset " + offset + " in a file of " + length + " bytes");
         }
         start = offset / PageCache.BLOCK * PageCache.BLOCK;
         Mapping moved = file.map(MapMode.READ_WRITE, start, Math.min(PageCache.BLOCK, length - start));
@@ -98,10 +97,10 @@ final class OverwriteWindow implements Closeable {
     }
 
     /**
-     * Whether no page has dropped what was stored: one byte of each is enough. Zeros may have been there before, and
-     * then nothing is lost.
+     * Checks that no page dropped the store, by reading back one nonzero byte per page. An all-zero range loses nothing
+     * if the old bytes were zeros.
      */
-    private static boolean arrived(ByteBuffer source, ByteBuffer mapped, int to, int count) {
+    private static boolean verifyStored(ByteBuffer source, ByteBuffer mapped, int to, int count) {
         int shift = source.position() - to;
         for (int at = to; at < to + count; ) {
             int end = Math.min(to + count, (at / PAGE + 1) * PAGE);
@@ -127,7 +126,7 @@ final class OverwriteWindow implements Closeable {
 
     @Override
     public synchronized void close() {
-        useless = true;
+        disabled = true;
         release();
     }
 }

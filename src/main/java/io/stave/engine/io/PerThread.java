@@ -5,11 +5,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object for each thread, reused by the next call. Threads refer to it weakly, because the threads of a web server
- * outlive its applications, and a strong reference would keep all classes of an application that was removed. So it may
- * be created again after a garbage collection, and must hold nothing that matters from one call to the next.
+ * A thread-local scratch object that is held weakly. A web server's threads outlive its applications, so a strong
+ * reference would leak the classes of an undeployed one. The object may be recreated after any garbage collection and
+ * must not carry state between calls.
  *
- * @param <T> the type of the objects
+ * @param <T> the type of the object
  */
 public final class PerThread<T> {
 
@@ -20,7 +20,7 @@ public final class PerThread<T> {
         this.factory = factory;
     }
 
-    /** The calling thread's. */
+    /** Returns the calling thread's instance. */
     public T get() {
         WeakReference<T> reference = references.get();
         T object = reference == null ? null : reference.get();

@@ -15,12 +15,12 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A file read, written and forced by position, which no interrupt can close (I13).
+ * Positional file I/O that interrupts cannot close (I13).
  *
- * <p>A {@code FileChannel} closes itself when the thread using it is interrupted, for everybody. An
- * {@code AsynchronousFileChannel} does not, and with an executor that runs each task in the caller's thread nothing
- * about it is asynchronous: pread, pwrite and fdatasync, as fast as on a {@code FileChannel}. Results are taken from
- * the future and not by a completion handler, for the JDK clears the interrupt flag after calling a handler.
+ * <p>A {@code FileChannel} is closed for all threads when one of them is interrupted. An
+ * {@code AsynchronousFileChannel} is not, and with a caller-runs executor it is fully synchronous: plain pread, pwrite
+ * and fdatasync, as fast as a {@code FileChannel}. Results come from the future instead of a completion handler,
+ * because the JDK clears the interrupt flag after calling a handler.
  */
 final class PositionalChannel implements Closeable {
 
@@ -38,7 +38,7 @@ final class PositionalChannel implements Closeable {
         return open(path, path, options);
     }
 
-    /** Opens a file that is reached by another path than the one by which it is named in messages. */
+    /** Opens the file at {@code reached}, but reports it as {@code path} in messages. */
     static PositionalChannel open(Path path, Path reached, OpenOption... options) throws IOException {
         try {
             // On Windows an executor gets a completion port and a thread per file; null selects the JDK's shared port.
@@ -49,7 +49,7 @@ final class PositionalChannel implements Closeable {
         }
     }
 
-    /** Writes all that remains in the buffer, in as many calls as are good for the {@link PageCache}, or more. */
+    /** Writes all remaining bytes, split into calls that suit the {@link PageCache}. */
     void write(ByteBuffer source, long position) throws IOException {
         long at = position;
         boolean block = PageCache.isBlock(at, source.remaining());
@@ -119,7 +119,7 @@ final class PositionalChannel implements Closeable {
         }
     }
 
-    /** Takes the limit down to what one call is to move, or may; returns the limit to restore. */
+    /** Lowers the limit to the size of one call. Returns the limit to restore. */
     private static int step(ByteBuffer buffer, int wanted) {
         int end = buffer.limit();
         buffer.limit(buffer.position() + wanted);
@@ -165,7 +165,7 @@ final class PositionalChannel implements Closeable {
         }
     }
 
-    /** fdatasync; fsync if metadata is asked for, as a directory needs. */
+    /** Calls fdatasync, or fsync if {@code metadata} is set, as a directory requires. */
     void force(boolean metadata) throws IOException {
         try {
             channel.force(metadata);
@@ -183,7 +183,7 @@ final class PositionalChannel implements Closeable {
         }
     }
 
-    /** Runs every task at once, in the thread that submits it; there is nothing to shut down. */
+    /** Runs each task in the submitting thread. */
     private static final class CallerRuns extends AbstractExecutorService {
         @Override
         public void execute(Runnable task) {
@@ -192,7 +192,7 @@ final class PositionalChannel implements Closeable {
 
         @Override
         public void shutdown() {
-            // Owns no thread.
+            // There are no threads to stop.
         }
 
         @Override

@@ -22,43 +22,40 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock on a file, against other processes and within this one.
+ * A file lock that excludes other processes and other users within this process.
  *
- * <p>POSIX drops a process's lock when <em>any</em> of its descriptors of the file is closed, and nobody is told. So a
- * table of the locks held here is checked before the file is opened. It does not know of another copy of this library
- * in another class loader, but the JDK does and throws. Then the new descriptor is kept open, because closing it would
- * take the lock from the other copy.
+ * <p>POSIX silently drops a process's lock when <em>any</em> of its descriptors for the file is closed. So a table of
+ * held locks is checked before the file is opened. The table cannot see a copy of this library in another class loader,
+ * but the JDK can, and throws. The new descriptor is then kept open, since closing it would drop the other copy's lock.
  *
- * <p>Other code may still open and close the file, to copy the directory perhaps, or delete it. So {@link #keep} takes
- * the lock again from time to time. The lock covers two regions of the file, and one is held while the other is taken
- * again.
+ * <p>Other code may still open and close the file, for example to copy the directory, or delete it. {@link #renew}
+ * therefore reacquires the lock periodically. The lock consists of two regions, so that one is held while the other is
+ * reacquired.
  */
 final class ProcessLock implements Closeable {
 
-    /**
-     * All statics are guarded by the class. A key is the directory, whatever the path it was reached by, and the name.
-     */
+    /** All statics are guarded by the class monitor. Keys consist of the directory's identity and the file name. */
     private static final Set<String> HELD = new HashSet<>();
 
-    private static final Map<String, Kept> KEPT = new HashMap<>();
+    private static final Map<String, RetainedChannel> RETAINED = new HashMap<>();
 
-    /** Somebody who tries the lock has one of the regions for an instant. */
+    /** A process that probes the lock holds a region briefly, so reacquiring needs retries. */
     private static final int ATTEMPTS = 100;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final String key;
-    private final HeldDirectory directory;
+    private final PinnedDirectory directory;
     private final String name;
 
-    // Guarded by the class.
+    // Guarded by the class monitor.
     private AsynchronousFileChannel channel;
     private @Nullable Object fileKey;
     private @Nullable Regions regions;
-    private @Nullable String lost;
+    private @Nullable String lossReason;
 
     private ProcessLock(
-            String key, HeldDirectory directory, String name, AsynchronousFileChannel channel, Regions regions)
+            String key, PinnedDirectory directory, String name, AsynchronousFileChannel channel, Regions regions)
             throws IOException {
         this.key = key;
         this.directory = directory;
@@ -68,17 +65,17 @@ final class ProcessLock implements Closeable {
         this.fileKey = directory.fileKey(name);
     }
 
-    /** A descriptor that may not be closed, and the file it is of. */
-    private record Kept(
+    /** A descriptor that must stay open, and the key of its file. */
+    private record RetainedChannel(
             AsynchronousFileChannel channel, @Nullable Object fileKey) {}
 
-    /** The first byte of the file and all others: who has both has the lock. */
+    /** Locks on the first byte and on the rest of the file. Holding both means holding the lock. */
     private record Regions(FileLock first, FileLock others) {
 
         /**
-         * Takes both, or none and returns null.
+         * Acquires both regions, or neither and returns null.
          *
-         * @throws OverlappingFileLockException if another copy of this library has one
+         * @throws OverlappingFileLockException if another copy of this library holds one
          */
         static @Nullable Regions tryLock(AsynchronousFileChannel channel) throws IOException {
             FileLock first = channel.tryLock(0, 1, false);
@@ -97,9 +94,9 @@ final class ProcessLock implements Closeable {
             }
         }
 
-        /** Takes both again, one after the other; returns null if somebody else has the first. */
+        /** Reacquires the regions one at a time. Returns null if another process holds either. */
         @Nullable
-        Regions again(AsynchronousFileChannel channel) throws IOException {
+        Regions reacquire(AsynchronousFileChannel channel) throws IOException {
             if (first.isValid()) {
                 first.release();
             }
@@ -112,20 +109,21 @@ final class ProcessLock implements Closeable {
         }
     }
 
-    private static String key(HeldDirectory directory, String name) throws IOException {
+    private static String key(PinnedDirectory directory, String name) throws IOException {
         Object directoryKey = directory.fileKey("");
         return (directoryKey == null ? directory.path().toRealPath() : directoryKey) + "/" + name;
     }
 
-    /** Takes the lock, or returns null if somebody else has it. */
-    static @Nullable ProcessLock tryLock(HeldDirectory directory, String name) throws IOException {
+    /** Acquires the lock, or returns null if it is already held. */
+    static @Nullable ProcessLock tryLock(PinnedDirectory directory, String name) throws IOException {
         synchronized (ProcessLock.class) {
             String key = key(directory, name);
             return HELD.contains(key) ? null : tryLock(key, directory, name);
         }
     }
 
-    private static @Nullable ProcessLock tryLock(String key, HeldDirectory directory, String name) throws IOException {
+    private static @Nullable ProcessLock tryLock(String key, PinnedDirectory directory, String name)
+            throws IOException {
         AsynchronousFileChannel channel = directory.use(
                 name, file -> open(key, file, Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE)));
         try {
@@ -136,7 +134,7 @@ final class ProcessLock implements Closeable {
                 return lock;
             }
         } catch (OverlappingFileLockException e) {
-            KEPT.put(key, new Kept(channel, directory.fileKey(name)));
+            RETAINED.put(key, new RetainedChannel(channel, directory.fileKey(name)));
             return null;
         } catch (IOException e) {
             channel.close();
@@ -147,10 +145,10 @@ final class ProcessLock implements Closeable {
     }
 
     /**
-     * Whether somebody may hold the lock. If nobody does, this takes a shared one and releases it at once, because Java
-     * has no other way to ask. It needs no right to write.
+     * Whether the lock may be held. Java cannot query a lock, so this briefly acquires a shared one. Needs no write
+     * permission.
      */
-    static boolean isHeld(HeldDirectory directory, String name) throws IOException {
+    static boolean isHeld(PinnedDirectory directory, String name) throws IOException {
         synchronized (ProcessLock.class) {
             String key = key(directory, name);
             return HELD.contains(key) || directory.use(name, file -> isHeldElsewhere(key + " looked at", file));
@@ -165,7 +163,7 @@ final class ProcessLock implements Closeable {
                 channel.close();
                 return lock == null;
             } catch (OverlappingFileLockException e) {
-                KEPT.put(key, new Kept(channel, fileKey(file)));
+                RETAINED.put(key, new RetainedChannel(channel, fileKey(file)));
                 return true;
             } catch (IOException e) {
                 channel.close();
@@ -174,16 +172,16 @@ final class ProcessLock implements Closeable {
         } catch (NoSuchFileException e) {
             return false;
         } catch (IOException e) {
-            // One may not read it, or the file system cannot lock: then nobody can tell.
+            // The file is unreadable or the file system has no locks, so assume that it is held.
             return true;
         }
     }
 
     private static AsynchronousFileChannel open(String key, Path file, Set<StandardOpenOption> options)
             throws IOException {
-        Kept kept = KEPT.get(key);
+        RetainedChannel kept = RETAINED.get(key);
         if (kept != null && kept.fileKey() != null && kept.fileKey().equals(fileKey(file))) {
-            KEPT.remove(key);
+            RETAINED.remove(key);
             return kept.channel();
         }
         Set<OpenOption> all = new HashSet<>(options);
@@ -193,7 +191,7 @@ final class ProcessLock implements Closeable {
         return AsynchronousFileChannel.open(file, all, null);
     }
 
-    /** What identifies a file whatever its path; null if there is no such file, or no such thing on this system. */
+    /** Returns the path-independent key of a file, or null if the file is missing or the platform has no keys. */
     static @Nullable Object fileKey(Path file) throws IOException {
         try {
             return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
@@ -203,45 +201,46 @@ final class ProcessLock implements Closeable {
     }
 
     /**
-     * Makes sure that the lock is still held. If it was lost and nobody else holds it, takes it again.
+     * Checks that the lock is still held, and reacquires it if it was dropped but is still free.
      *
-     * @throws LockLostException if somebody else holds it, or has held it
+     * @throws LockLostException if another process holds it or has held it
      */
-    void keep() throws IOException {
+    void renew() throws IOException {
         synchronized (ProcessLock.class) {
             if (!channel.isOpen() || fileKey == null) {
-                return; // given back, or a system that keeps locks better and lets nobody delete the file
+                return; // released, or on Windows, where locks are reliable and the file cannot be deleted
             }
-            if (lost == null) {
+            if (lossReason == null) {
                 Object present = directory.fileKey(name);
                 if (present == null) {
                     lockNewFile();
                 } else if (!present.equals(fileKey)) {
-                    lost = "was deleted while this process had the store open, and somebody has made a new one";
-                } else if (!lockAgain()) {
-                    lost = "is locked by another process, for something in this one has closed the file";
+                    lossReason = "was deleted while this process had the store open, and has been recreated";
+                } else if (!reacquire()) {
+                    lossReason =
+                            "is locked by another process, because other code in this process closed the file and dropped the lock";
                 }
             }
-            if (lost != null) {
-                throw new LockLostException(directory.path(), name + " " + lost);
+            if (lossReason != null) {
+                throw new LockLostException(directory.path(), name + " " + lossReason);
             }
         }
     }
 
-    /** An interrupt must not cut short the time in which others may be trying the lock (I13). */
-    private boolean lockAgain() throws IOException {
+    /** An interrupt must not shorten the retry period, during which other processes may be probing the lock (I13). */
+    private boolean reacquire() throws IOException {
         Regions held = Objects.requireNonNull(regions);
         boolean interrupted = false;
         try {
             for (int i = 0; i < ATTEMPTS; i++) {
                 try {
-                    Regions again = held.again(channel);
+                    Regions again = held.reacquire(channel);
                     if (again != null) {
                         regions = again;
                         return true;
                     }
                 } catch (OverlappingFileLockException e) {
-                    // Another copy of this library is trying.
+                    // Another copy of this library is probing the lock.
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);
                 interrupted |= Thread.interrupted();
@@ -254,7 +253,7 @@ final class ProcessLock implements Closeable {
         }
     }
 
-    /** Locks a new file if the old one was deleted, because without a file the lock keeps nobody out. */
+    /** Locks a new file after the old one was deleted, since a lock on a deleted file excludes no process. */
     private void lockNewFile() throws IOException {
         AsynchronousFileChannel created;
         try {
@@ -263,18 +262,18 @@ final class ProcessLock implements Closeable {
                     file -> AsynchronousFileChannel.open(
                             file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));
         } catch (FileAlreadyExistsException e) {
-            lost = "was deleted while this process had the store open, and somebody is making a new one";
+            lossReason = "was deleted while this process had the store open, and another process is recreating it";
             return;
         } catch (NoSuchFileException e) {
-            lost = "was deleted together with the directory while this process had the store open";
+            lossReason = "was deleted together with the directory while this process had the store open";
             return;
         } catch (IOException e) {
-            return; // the disk is full, perhaps, and what is about to be done may be the remedy
+            return; // the disk may be full, and the pending operation may free space
         }
         Regions taken = Regions.tryLock(created);
         if (taken == null) {
             created.close();
-            lost = "was deleted while this process had the store open, and somebody has locked a new one";
+            lossReason = "was deleted while this process had the store open, and another process has locked a new one";
             return;
         }
         channel.close();

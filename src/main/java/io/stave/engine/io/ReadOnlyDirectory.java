@@ -10,10 +10,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory of a store that another process writes. Every call that would change something is refused, and memory
- * comes from elsewhere, so its user cannot write there even by mistake, and the file system may be read-only.
+ * A read-only view of a store directory that another process may be writing. It rejects every modification and
+ * allocates memory elsewhere, so it cannot write by accident and works on a read-only file system.
  *
- * <p>It holds no lock, and can only check whether others do.
+ * <p>It takes no lock, but can check whether one is held.
  */
 public final class ReadOnlyDirectory implements StoreDirectory {
 
@@ -27,12 +27,10 @@ public final class ReadOnlyDirectory implements StoreDirectory {
     }
 
     /**
-     * Opens a directory that is there.
+     * Opens an existing directory. The caller must close it.
      *
-     * @param path the directory
-     * @return the directory; the caller closes it
-     * @throws NoSuchFileException if there is nothing of that name
-     * @throws NotDirectoryException if it is something else
+     * @throws NoSuchFileException if the path does not exist
+     * @throws NotDirectoryException if it is not a directory
      * @throws IOException if it cannot be opened
      */
     public static ReadOnlyDirectory open(Path path) throws IOException {
@@ -84,7 +82,7 @@ public final class ReadOnlyDirectory implements StoreDirectory {
         return files.totalBytes();
     }
 
-    /** {@inheritDoc} The directory for temporary files is asked first, then others outside of the store. */
+    /** {@inheritDoc} The backing file is created outside the store, preferably in the temporary directory. */
     @Override
     public Mapping allocate(long bytes) {
         if (closed) {
@@ -101,7 +99,7 @@ public final class ReadOnlyDirectory implements StoreDirectory {
         }
     }
 
-    // ---- what would change something: a mistake of the caller
+    // ---- modifications, which are programming errors here
 
     @Override
     public WritableFile create(String name) {
@@ -135,7 +133,7 @@ public final class ReadOnlyDirectory implements StoreDirectory {
 
     @Override
     public void forceNames() {
-        throw refused("force its names");
+        throw refused("sync the directory");
     }
 
     @Override

@@ -5,50 +5,37 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 
-/** A file open for reading, by position. Thread-safe; an interrupt of the calling thread affects no call (I13). */
+/** A file open for positional reads. Thread-safe, and unaffected by interrupts (I13). */
 public interface ReadableFile extends Closeable {
 
-    /** The bytes that are copied at a time where the operating system does not hand them on by itself. */
-    int TRANSFER_PIECE = 64 * 1024;
+    /** The buffer size for transfers that cannot be zero-copy. */
+    int TRANSFER_BUFFER_SIZE = 64 * 1024;
 
-    /**
-     * The name the file was opened by.
-     *
-     * @return a plain file name
-     */
+    /** Returns the plain file name that was opened. */
     String name();
 
-    /**
-     * The present length of the file.
-     *
-     * @return its length in bytes
-     * @throws IOException if it cannot be found out
-     */
+    /** Returns the current length in bytes. */
     long length() throws IOException;
 
     /**
      * Reads until the buffer is full or the file ends.
      *
-     * @param target where the bytes go; its position moves by the number of bytes read
-     * @param position where to read the first byte, 0 or more; it may lie beyond the end
-     * @return the number of bytes read, 0 at or beyond the end of the file
-     * @throws IOException if reading fails
+     * @param target receives the bytes, advancing its position
+     * @param position a non-negative file offset, which may be past the end
+     * @return the number of bytes read, which is 0 at or past the end of the file
      */
     int read(ByteBuffer target, long position) throws IOException;
 
     /**
-     * Hands bytes of the file to a channel, by the operating system where it can do that, else by copying them.
+     * Transfers up to {@code count} bytes at {@code position} to a channel, zero-copy where possible.
      *
-     * @param position where in the file the first byte is, 0 or more
-     * @param count how many bytes at most
-     * @param target where they go
-     * @return how many went; fewer than asked for at the end of the file, or if the target takes no more
-     * @throws java.nio.channels.ClosedByInterruptException if the calling thread is interrupted: the target may be
-     *     closed then, the file is not
-     * @throws IOException if reading or writing fails
+     * @return the number of bytes transferred, which is less than {@code count} if the file ends or the target accepts
+     *     no more
+     * @throws java.nio.channels.ClosedByInterruptException if the thread is interrupted, which may close the target but
+     *     not this file
      */
     default long transferTo(long position, long count, WritableByteChannel target) throws IOException {
-        ByteBuffer piece = ByteBuffer.allocate((int) Math.min(count, TRANSFER_PIECE));
+        ByteBuffer piece = ByteBuffer.allocate((int) Math.min(count, TRANSFER_BUFFER_SIZE));
         long done = 0;
         while (done < count) {
             piece.clear().limit((int) Math.min(piece.capacity(), count - done));
@@ -70,36 +57,24 @@ public interface ReadableFile extends Closeable {
         return done;
     }
 
-    /**
-     * Maps the first bytes of the file for reading, as {@link #map(long, long)} does.
-     *
-     * @param length the number of bytes, 0 to {@link StoreDirectory#MAX_MAPPING}
-     * @return the mapping; the caller releases it
-     * @throws java.io.EOFException if the file is shorter
-     * @throws IOException if the file cannot be mapped or has lost its name
-     */
+    /** Maps the first {@code length} bytes of the file. See {@link #map(long, long)}. */
     default Mapping map(long length) throws IOException {
         return map(0, length);
     }
 
     /**
-     * Maps a part of the file for reading. The mapping shows what is written to the file later, within its length, and
-     * lives on when this file is closed or deleted. To be called while the file still has the name it was opened by.
+     * Maps part of the file for reading. The mapping reflects later writes within its range, and stays valid after the
+     * file is closed or deleted. The file must still have the name that it was opened by.
      *
-     * @param position where in the file the first byte is, 0 or more
+     * @param position a non-negative file offset
      * @param length the number of bytes, 0 to {@link StoreDirectory#MAX_MAPPING}
-     * @return the mapping; the caller releases it
-     * @throws java.io.EOFException if the file ends before, naming both lengths: nobody may ever map what is not there
-     *     (I9)
-     * @throws IOException if the file cannot be mapped or has lost its name
+     * @return the mapping, which the caller must release
+     * @throws java.io.EOFException if the range extends past the end of the file, which must never be mapped (I9)
+     * @throws IOException if the file cannot be mapped, or was renamed, replaced or deleted
      */
     Mapping map(long position, long length) throws IOException;
 
-    /**
-     * Closes the file. Mappings stay. Closing twice does nothing.
-     *
-     * @throws IOException if the operating system reports an error
-     */
+    /** Closes the file. Mappings stay valid. Idempotent. */
     @Override
     void close() throws IOException;
 }

@@ -25,62 +25,57 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A directory of the real file system. */
+/** The {@link StoreDirectory} implementation for the real file system. */
 public final class RealDirectory implements StoreDirectory {
 
     /** Java cannot open a directory on Windows; {@link WindowsFiles#rename} fsyncs the renamed file instead. */
-    private static final boolean NAMES_CAN_BE_FORCED = !WindowsFiles.IS_WINDOWS;
+    private static final boolean CAN_SYNC_DIRECTORY = !WindowsFiles.IS_WINDOWS;
 
     private static final boolean IS_ROOT = "root".equals(System.getProperty("user.name"));
 
-    /** The number of the file system that a file is on. */
+    /** The attribute that holds a file's device id. */
     private static final String DEVICE = "unix:dev";
 
     private final Path path;
-    private final HeldDirectory held;
+    private final PinnedDirectory pinned;
     private final MemoryFile memory;
 
-    /** Null on other systems. */
+    /** Null except on Windows. */
     private final @Nullable WindowsFiles windows;
 
-    /** Of the directory itself, to force it; null on Windows. */
-    private final @Nullable PositionalChannel names;
+    /** The directory's own channel, for fsync. Null on Windows. */
+    private final @Nullable PositionalChannel directoryChannel;
 
-    /** The lock that was taken last; without it nothing in the directory may be changed. */
+    /** The most recently acquired lock, which must still be held for any modification. */
     private volatile @Nullable ProcessLock lock;
 
     private volatile boolean closed;
 
-    private RealDirectory(Path path, HeldDirectory held, @Nullable PositionalChannel names) {
+    private RealDirectory(Path path, PinnedDirectory held, @Nullable PositionalChannel names) {
         this.path = path;
-        this.held = held;
-        this.names = names;
+        this.pinned = held;
+        this.directoryChannel = names;
         this.windows = WindowsFiles.IS_WINDOWS ? new WindowsFiles(path) : null;
         this.memory = new MemoryFile(path);
     }
 
     /**
-     * Opens a directory that is there, and stays with it: when it is moved, or a symbolic link on the way to it is
-     * switched, the files are still those of this directory, as far as the system allows.
+     * Opens and pins an existing directory. Where the platform allows, operations keep using this directory even if it
+     * is moved or a symbolic link in its path changes. The caller must close it.
      *
-     * @param path the directory
-     * @return the directory; the caller closes it
-     * @throws NoSuchFileException if there is nothing of that name
-     * @throws NotDirectoryException if it is something else
+     * @throws NoSuchFileException if the path does not exist
+     * @throws NotDirectoryException if it is not a directory
      * @throws IOException if it cannot be opened
      */
     public static RealDirectory open(Path path) throws IOException {
         checkDirectory(path);
-        return open(path, HeldDirectory.hold(path));
+        return open(path, PinnedDirectory.hold(path));
     }
 
-    /**
-     * Opens a directory by its path, for a reader. If another store gets the path, the reader notices that by the
-     * files.
-     */
+    /** Opens a directory without pinning it. A reader detects a replaced store from its files. */
     static RealDirectory openForReading(Path path) throws IOException {
         checkDirectory(path);
-        return open(path, HeldDirectory.byPath(path));
+        return open(path, PinnedDirectory.byPath(path));
     }
 
     private static void checkDirectory(Path path) throws IOException {
@@ -93,9 +88,9 @@ public final class RealDirectory implements StoreDirectory {
         }
     }
 
-    private static RealDirectory open(Path path, HeldDirectory held) throws IOException {
+    private static RealDirectory open(Path path, PinnedDirectory held) throws IOException {
         try {
-            PositionalChannel names = NAMES_CAN_BE_FORCED
+            PositionalChannel names = CAN_SYNC_DIRECTORY
                     ? held.use("", reached -> PositionalChannel.open(path, reached, StandardOpenOption.READ))
                     : null;
             return new RealDirectory(path, held, names);
@@ -106,13 +101,11 @@ public final class RealDirectory implements StoreDirectory {
     }
 
     /**
-     * Opens a directory, creating it and its parents where they are missing. When this returns the name of the
-     * directory is durable.
+     * Opens a directory, creating it and any missing parents. Its directory entry is durable on return. The caller must
+     * close it.
      *
-     * @param path the directory
-     * @return the directory; the caller closes it
-     * @throws FileAlreadyExistsException if the path or one of its parents is there and is no directory
-     * @throws IOException if it cannot be created, forced or opened
+     * @throws FileAlreadyExistsException if the path or a parent exists but is not a directory
+     * @throws IOException if it cannot be created, synced or opened
      */
     public static RealDirectory create(Path path) throws IOException {
         Deque<Path> missing = new ArrayDeque<>();
@@ -137,33 +130,26 @@ public final class RealDirectory implements StoreDirectory {
         return open(path);
     }
 
-    /**
-     * Also for a directory that existed already: the process that created it may have died before it forced the name.
-     */
+    /** Also needed for an existing directory, whose creator may have crashed before syncing the parent. */
     private static void forceParent(Path directory) throws IOException {
         Path parent = directory.getParent();
-        if (parent == null || !NAMES_CAN_BE_FORCED || isMounted(directory, parent)) {
+        if (parent == null || !CAN_SYNC_DIRECTORY || isMounted(directory, parent)) {
             return;
         }
         try (PositionalChannel names = PositionalChannel.open(parent, StandardOpenOption.READ)) {
             names.force(true);
         } catch (AccessDeniedException e) {
-            // Entries may be created there, but it may not be read and so not forced. It was made so by an
-            // administrator,
-            // and is durable by now.
+            // An unreadable parent cannot be synced. An administrator set it up that way, so it is durable by now.
             return;
         }
     }
 
-    /**
-     * The name of a mounted volume is not in the parent, which may be a file system that is read-only and cannot be
-     * forced.
-     */
+    /** A mount point needs no sync of its parent, which may be on a read-only file system that rejects fsync. */
     private static boolean isMounted(Path directory, Path parent) throws IOException {
         try {
             return !Files.getAttribute(directory, DEVICE).equals(Files.getAttribute(parent, DEVICE));
         } catch (IllegalArgumentException | UnsupportedOperationException e) {
-            return false; // this system has other names for it
+            return false; // the platform has no such attribute
         }
     }
 
@@ -174,14 +160,14 @@ public final class RealDirectory implements StoreDirectory {
 
     @Override
     public @Nullable String identity() {
-        Object key = held.key();
+        Object key = pinned.key();
         return key == null ? null : key.toString();
     }
 
     @Override
     public List<String> list() throws IOException {
         ensureOpen();
-        return held.use("", reached -> {
+        return pinned.use("", reached -> {
             List<String> found = new ArrayList<>();
             try (DirectoryStream<Path> entries = Files.newDirectoryStream(reached)) {
                 for (Path entry : entries) {
@@ -221,7 +207,7 @@ public final class RealDirectory implements StoreDirectory {
     private WritableFile writable(String name, OpenOption... options) throws IOException {
         PositionalChannel channel = openToWrite(name, options);
         try {
-            return new RealWritableFile(name, new NamedFile(held, name), channel);
+            return new RealWritableFile(name, new NamedFile(pinned, name), channel);
         } catch (IOException | RuntimeException e) {
             channel.close();
             throw e;
@@ -246,8 +232,8 @@ public final class RealDirectory implements StoreDirectory {
             } catch (FileAlreadyExistsException | NoSuchFileException e) {
                 throw e;
             } catch (UnsupportedOperationException | FileSystemException e) {
-                // Another file system, one without links, too many of them, or no right to make any: a copy will do, or
-                // will say what is wrong.
+                // Different file system, no hard link support, too many links, or no permission. A copy will either
+                // work or report the real error.
                 return false;
             }
         });
@@ -261,7 +247,7 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public boolean shares(StoreDirectory other, String name) throws IOException {
         if (windows != null && other instanceof RealDirectory real) {
-            // Files have no key there, but the JDK can compare two of them.
+            // Windows has no file keys, but the JDK can compare two paths.
             return exists(name) && real.exists(name) && Files.isSameFile(path.resolve(name), real.path.resolve(name));
         }
         Object key = fileKey(name);
@@ -272,7 +258,7 @@ public final class RealDirectory implements StoreDirectory {
     public ReadableFile open(String name) throws IOException {
         checkName(name);
         ensureOpen();
-        return RealReadableFile.open(held, name);
+        return RealReadableFile.open(pinned, name);
     }
 
     @Override
@@ -311,8 +297,8 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public void forceNames() throws IOException {
         ensureOpen();
-        if (names != null) {
-            names.force(true);
+        if (directoryChannel != null) {
+            directoryChannel.force(true);
         }
     }
 
@@ -320,7 +306,7 @@ public final class RealDirectory implements StoreDirectory {
     public @Nullable Closeable tryLock(String name) throws IOException {
         checkName(name);
         ensureOpen();
-        ProcessLock taken = ProcessLock.tryLock(held, name);
+        ProcessLock taken = ProcessLock.tryLock(pinned, name);
         if (taken != null) {
             lock = taken;
         }
@@ -330,10 +316,10 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public void keepLock() throws IOException {
         ensureOpen();
-        held.check();
+        pinned.check();
         ProcessLock taken = lock;
         if (taken != null) {
-            taken.keep();
+            taken.renew();
         }
     }
 
@@ -341,7 +327,7 @@ public final class RealDirectory implements StoreDirectory {
     public boolean isLocked(String name) throws IOException {
         checkName(name);
         ensureOpen();
-        return ProcessLock.isHeld(held, name);
+        return ProcessLock.isHeld(pinned, name);
     }
 
     @Override
@@ -352,7 +338,7 @@ public final class RealDirectory implements StoreDirectory {
             if (!Files.getFileStore(path).isReadOnly()) {
                 throw e;
             }
-            // Some file systems that cannot be written know no force; there is nothing to be forced either.
+            // Some read-only file systems reject fsync, and have nothing to sync anyway.
         }
     }
 
@@ -371,9 +357,9 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public long usableBytes() throws IOException {
         ensureOpen();
-        long usable = held.use("", reached -> reached.toFile().getUsableSpace());
+        long usable = pinned.use("", reached -> reached.toFile().getUsableSpace());
         if (usable == 0) {
-            totalBytes(); // 0 also stands for a failure
+            totalBytes(); // 0 can also mean an error, which this call reports
         }
         return usable;
     }
@@ -381,14 +367,14 @@ public final class RealDirectory implements StoreDirectory {
     @Override
     public long freeBytes() throws IOException {
         ensureOpen();
-        return IS_ROOT ? held.use("", reached -> reached.toFile().getFreeSpace()) : usableBytes();
+        return IS_ROOT ? pinned.use("", reached -> reached.toFile().getFreeSpace()) : usableBytes();
     }
 
     @Override
     public long totalBytes() throws IOException {
         ensureOpen();
-        // Not through FileStore, which wants to know the mount and fails where /proc does not show it.
-        long total = held.use("", reached -> reached.toFile().getTotalSpace());
+        // Avoid FileStore, which looks up the mount and fails if /proc does not list it.
+        long total = pinned.use("", reached -> reached.toFile().getTotalSpace());
         if (total == 0) {
             throw new IOException(path + ": the size of its file system is unknown");
         }
@@ -411,29 +397,26 @@ public final class RealDirectory implements StoreDirectory {
         if (windows != null) {
             windows.deletePending();
         }
-        try (held) {
-            if (names != null) {
-                names.close();
+        try (pinned) {
+            if (directoryChannel != null) {
+                directoryChannel.close();
             }
         } finally {
             memory.close();
         }
     }
 
-    private <T> T read(String name, HeldDirectory.Use<T> use) throws IOException {
+    private <T> T read(String name, PinnedDirectory.PathOperation<T> use) throws IOException {
         checkName(name);
         ensureOpen();
-        return held.use(name, use);
+        return pinned.use(name, use);
     }
 
-    /**
-     * Everything that changes the directory, or a file by its name, comes by here: not without the lock, once it was
-     * taken.
-     */
-    private <T> T change(String name, HeldDirectory.Use<T> use) throws IOException {
+    /** Every modification by name goes through here, which checks that the lock, once acquired, is still held. */
+    private <T> T change(String name, PinnedDirectory.PathOperation<T> use) throws IOException {
         checkName(name);
         keepLock();
-        return held.use(name, use);
+        return pinned.use(name, use);
     }
 
     private void ensureOpen() throws IOException {

@@ -10,7 +10,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.StandardOpenOption;
 import java.util.Set;
 
-/** A file of the real file system, open for reading. */
+/** The {@link ReadableFile} implementation for the real file system. */
 final class RealReadableFile implements ReadableFile {
     private final String name;
     private final NamedFile file;
@@ -22,7 +22,7 @@ final class RealReadableFile implements ReadableFile {
         this.channel = channel;
     }
 
-    static RealReadableFile open(HeldDirectory directory, String name) throws IOException {
+    static RealReadableFile open(PinnedDirectory directory, String name) throws IOException {
         PositionalChannel channel = directory.use(
                 name, file -> PositionalChannel.open(directory.path().resolve(name), file, StandardOpenOption.READ));
         try {
@@ -51,8 +51,8 @@ final class RealReadableFile implements ReadableFile {
     @Override
     public Mapping map(long position, long length) throws IOException {
         if (length < 0 || length > StoreDirectory.MAX_MAPPING) {
-            throw new IllegalArgumentException(
-                    file.path() + ": can map 0 to " + StoreDirectory.MAX_MAPPING + " bytes, not " + length);
+            throw new IllegalArgumentException(file.path() + ": mapping length must be 0 to "
+                    + StoreDirectory.MAX_MAPPING + " bytes, not " + length);
         }
         long present = channel.length();
         if (position + length > present) {
@@ -90,17 +90,17 @@ final class RealReadableFile implements ReadableFile {
     }
 
     /**
-     * By a channel of its own, which an interrupt may close. It is opened by the name; where that is gone, or another
-     * file has it, the bytes are copied.
+     * Transfers through a private channel, which an interrupt may safely close. That channel is opened by name, so this
+     * falls back to copying if the file was deleted or replaced.
      */
     @Override
     public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
         try (FileChannel fresh = file.open(Set.of(StandardOpenOption.READ))) {
-            if (file.known()) {
+            if (file.isSameFile()) {
                 return transfer(fresh, position, count, target);
             }
         } catch (NoSuchFileException e) {
-            // It has lost its name and lives on for those who have it open.
+            // The file was unlinked, but is still readable through the open channel.
         }
         return ReadableFile.super.transferTo(position, count, target);
     }

@@ -3,7 +3,7 @@ package io.stave.engine.io;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A file of the real file system, open for writing. */
+/** The {@link WritableFile} implementation for the real file system. */
 final class RealWritableFile implements WritableFile {
     private final String name;
     private final NamedFile file;
@@ -34,7 +34,7 @@ final class RealWritableFile implements WritableFile {
 
     @Override
     public void extend(long length) throws IOException {
-        if (channel.length() < length && !file.lengthen(length)) {
+        if (channel.length() < length && !file.tryExtend(length)) {
             channel.write(ByteBuffer.allocate(1), length - 1);
         }
     }

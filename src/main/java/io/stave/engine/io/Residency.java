@@ -4,18 +4,18 @@ import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.util.Locale;
 
-/** Which bytes of a mapped file are in memory. */
+/** Checks whether a range of a mapped file is resident in the page cache. */
 final class Residency {
 
-    /** On other systems than Linux the answer is a guess, or always no. */
-    private static volatile boolean known =
+    /** Only Linux gives a reliable result. Other systems guess, or always report false. */
+    private static volatile boolean supported =
             System.getProperty("os.name", "").toLowerCase(Locale.ROOT).startsWith("linux");
 
     private Residency() {}
 
-    /** Whether these bytes are, as far as the platform tells: a system call that looks at no page but theirs. */
+    /** Returns false only if the platform reports a page of the range as not resident. Makes one system call. */
     static boolean of(ByteBuffer memory, int offset, int length) {
-        boolean asked = known
+        boolean asked = supported
                 && memory instanceof MappedByteBuffer
                 && offset >= 0
                 && length > 0
@@ -23,12 +23,12 @@ final class Residency {
         return !asked || isLoaded(((MappedByteBuffer) memory).slice(offset, length));
     }
 
-    /** Where the system refuses to say, as in some sandboxes, the JDK throws what it does not declare. */
+    /** Where the system call is denied, as in some sandboxes, the JDK throws an undeclared checked exception. */
     private static boolean isLoaded(MappedByteBuffer memory) {
         try {
             return memory.isLoaded();
         } catch (Exception e) {
-            known = false;
+            supported = false;
             return true;
         }
     }

@@ -3,14 +3,14 @@ package io.stave.engine.io;
 import java.time.InstantSource;
 
 /**
- * A store's clock that keeps expired values in its files, for a copy that is opened with an earlier time. Readers of
- * the store do not see these values. Lies in this package because both the engine and replicas may use it.
+ * A clock that makes a store keep expired values on disk, for a copy that will be opened at an earlier time. Readers do
+ * not see those values. It is in this package so that both the engine and replicas can depend on it.
  */
 public interface RetainingClock extends InstantSource {
 
     /**
-     * Sweeps and merges keep the values that expire after this time, in epoch milliseconds; {@link Long#MAX_VALUE} for
-     * none. Has to be lowered before the clock passes the new time.
+     * Sweeps and merges retain values that expire after this time, in epoch milliseconds. {@link Long#MAX_VALUE}
+     * retains none. It must be lowered before the clock passes the new value.
      */
     long retainsAfter();
 }

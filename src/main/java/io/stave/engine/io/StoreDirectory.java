@@ -7,240 +7,177 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of one store directory.
+ * The file system interface of a store, covering one flat directory.
  *
- * <p>Two things become durable separately, and only when asked: the bytes and the length of a file by
- * {@link WritableFile#force()}, the names (what was created, renamed, deleted) by {@link #forceNames()}. Until then a
- * power cut may keep or take back each of them on its own, in any order: a renamed file that was not forced may be
- * empty afterwards, a deleted one may be back.
+ * <p>Data and directory entries become durable separately, and only on request: a file's content and length with
+ * {@link WritableFile#force()}, and creates, renames and deletes with {@link #forceNames()}. Until then, power loss may
+ * keep or undo each change independently and in any order. A renamed file that was not synced may be empty, and a
+ * deleted file may reappear.
  *
- * <p>Names are plain file names without a path. Every method may be called from any thread. An interrupt of the calling
- * thread affects no call: the work is done and the flag stays as it was (I13). Every {@link IOException} names the
- * file; a full disk is a {@link NoSpaceException}. A name that is not plain is an {@link IllegalArgumentException}.
+ * <p>Names are plain file names; anything else throws {@link IllegalArgumentException}. All methods are thread-safe. An
+ * interrupt does not affect a call, and the flag is preserved (I13). Every {@link IOException} names the file, and a
+ * full disk is a {@link NoSpaceException}.
  */
 public interface StoreDirectory extends Closeable {
 
     /**
-     * The largest length of a {@linkplain ReadableFile#map mapping} or an {@linkplain #allocate allocation}, in bytes.
+     * The maximum length of a {@linkplain ReadableFile#map mapping} or an {@linkplain #allocate allocation}, in bytes.
      */
     int MAX_MAPPING = Integer.MAX_VALUE;
 
-    /**
-     * Where the directory is, for messages.
-     *
-     * @return its path
-     */
+    /** Returns the directory's path, for messages. */
     Path path();
 
     /**
-     * Tells the directory from every other one of this machine, wherever it is moved, and from a copy of it.
-     *
-     * @return text to compare, or null if there is no such thing
+     * Returns an opaque id that is unique on this machine, survives a move and differs for a copy. Null if the platform
+     * has none.
      */
     default @Nullable String identity() {
         return null;
     }
 
-    /**
-     * Lists what the directory holds.
-     *
-     * @return the names of all files and directories in it, sorted
-     * @throws IOException if the directory cannot be read
-     */
+    /** Returns the sorted names of all entries. */
     List<String> list() throws IOException;
 
-    /**
-     * Tells whether a name is taken.
-     *
-     * @param name a plain file name
-     * @return true if a file or directory has this name
-     * @throws IOException if that cannot be found out
-     */
+    /** Whether a file or directory with this name exists. */
     boolean exists(String name) throws IOException;
 
     /**
-     * Creates a file for writing. The name is durable after {@link #forceNames()}.
+     * Creates an empty file, which the caller must close. The directory entry is durable after {@link #forceNames()}.
      *
-     * @param name a plain file name
-     * @return the empty file; the caller closes it
-     * @throws java.nio.file.FileAlreadyExistsException if the name is taken
-     * @throws IOException if the file cannot be created
+     * @throws java.nio.file.FileAlreadyExistsException if the name exists
      */
     WritableFile create(String name) throws IOException;
 
     /**
-     * Opens a file again that {@link #create} made, to go on writing it.
+     * Reopens a file from {@link #create} for writing, without truncating it. The caller must close it.
      *
-     * @param name a plain file name
-     * @return the file as it is; the caller closes it
-     * @throws java.nio.file.NoSuchFileException if there is no such file
-     * @throws IOException if the file cannot be opened
+     * @throws java.nio.file.NoSuchFileException if the file does not exist
      */
     WritableFile reopen(String name) throws IOException;
 
     /**
-     * Gives a file of another directory a name here too: one file under two names, whose bytes are as durable as they
-     * were. The name here is durable after {@link #forceNames()}.
+     * Hard-links a file from another directory into this one under the same name. The link is durable after
+     * {@link #forceNames()}. The content is not synced.
      *
-     * @param source the other directory
-     * @param name a plain file name, there and here
-     * @return false if the two directories cannot share a file: then the bytes have to be copied
-     * @throws java.nio.file.NoSuchFileException if there is no such file
-     * @throws java.nio.file.FileAlreadyExistsException if the name is taken here
-     * @throws IOException if the name cannot be made
+     * @return false if a hard link is not possible, in which case the file must be copied
+     * @throws java.nio.file.NoSuchFileException if the source file does not exist
+     * @throws java.nio.file.FileAlreadyExistsException if the name exists in this directory
      */
     boolean link(StoreDirectory source, String name) throws IOException;
 
-    /**
-     * Tells whether a name here and the same name in another directory are one file.
-     *
-     * @param other the other directory
-     * @param name a plain file name, there and here
-     * @return true if they are, as far as the file system can tell files apart
-     * @throws IOException if that cannot be found out
-     */
+    /** Whether {@code name} is the same file in both directories, as far as the file system can tell. */
     default boolean shares(StoreDirectory other, String name) throws IOException {
         return false;
     }
 
     /**
-     * Opens a file for reading.
+     * Opens a file for reading. The caller must close it.
      *
-     * @param name a plain file name
-     * @return the file; the caller closes it
-     * @throws java.nio.file.NoSuchFileException if there is no such file
-     * @throws IOException if the file cannot be opened
+     * @throws java.nio.file.NoSuchFileException if the file does not exist
      */
     ReadableFile open(String name) throws IOException;
 
     /**
-     * Shrinks a file and forces it. Only for a file that nothing maps: reading a mapping beyond the end of its file is
-     * an error that no caller can handle (I9).
+     * Truncates and syncs a file. The file must not be mapped, because reading a mapping past the end of its file is
+     * unrecoverable (I9).
      *
-     * @param name a plain file name
-     * @param length the new length in bytes, at most the present one
-     * @throws java.nio.file.NoSuchFileException if there is no such file
-     * @throws FileInUseException on Windows, if the file is mapped; it was neither shrunk nor fsynced
-     * @throws ForceFailedException if the file was shrunk and cannot be forced
-     * @throws IOException if the file is shorter already or cannot be shrunk
+     * @throws java.nio.file.NoSuchFileException if the file does not exist
+     * @throws FileInUseException on Windows, if the file is mapped; it was neither truncated nor synced
+     * @throws ForceFailedException if the file was truncated but the fsync failed
+     * @throws IOException if the file is shorter than {@code length} or cannot be truncated
      */
     void truncate(String name, long length) throws IOException;
 
     /**
-     * Renames a file in one step, replacing the file that has the new name. The bytes of the file should have been
-     * forced before, or a power cut may leave the new name with an empty file. Durable after {@link #forceNames()}.
+     * Renames a file atomically, replacing the target. Sync the file first, or power loss may leave the target empty.
+     * Durable after {@link #forceNames()}.
      *
-     * @param from the present name
-     * @param to the new name
-     * @throws java.nio.file.NoSuchFileException if there is no file of the present name
+     * @throws java.nio.file.NoSuchFileException if {@code from} does not exist
      * @throws FileInUseException on Windows, if either file is in use; nothing was renamed
-     * @throws IOException if the file cannot be renamed
      */
     void rename(String from, String to) throws IOException;
 
     /**
-     * Removes a name. Whoever has the file open or mapped may go on reading it. Durable after {@link #forceNames()}.
+     * Unlinks a file. Open handles and mappings remain readable. Durable after {@link #forceNames()}.
      *
-     * @param name a plain file name
-     * @return false if there was no such file
-     * @throws IOException if the file cannot be deleted
+     * @return false if the file did not exist
      */
     boolean delete(String name) throws IOException;
 
     /**
-     * Forces the directory: when this returns, every create, rename and delete done before is on stable storage. The
-     * first failure is final: what it should have forced may be lost although the next call succeeds (I8).
+     * Syncs the directory, which makes all earlier creates, renames and deletes durable. A failure must be treated as
+     * fatal, because those changes may be lost even if a retry succeeds (I8).
      *
-     * @throws ForceFailedException if the directory cannot be forced, for whatever reason
-     * @throws IOException if the directory was closed
+     * @throws ForceFailedException if the fsync fails for any reason
+     * @throws IOException if the directory is closed
      */
     void forceNames() throws IOException;
 
     /**
-     * Takes a lock that excludes other processes and everybody else in this one. The file is created if it is not
-     * there, opened for this purpose only, and never twice in one process, for the operating system drops the lock with
-     * the first closed descriptor of the file.
+     * Acquires a lock that excludes other processes and other callers in this one. The lock file is created if missing,
+     * and must not be opened for any other purpose, because closing any of its descriptors drops the lock.
      *
-     * @param name a plain file name
-     * @return what releases the lock when closed, or null if somebody else holds it
-     * @throws IOException if the file cannot be opened or the file system cannot lock
+     * @return a handle that releases the lock when closed, or null if the lock is already held
+     * @throws IOException if the file cannot be opened or the file system does not support locks
      */
     @Nullable
     Closeable tryLock(String name) throws IOException;
 
     /**
-     * Tells whether somebody holds a lock, here or in another process, and writes nothing. Where nobody does, a
-     * {@link #tryLock} of another process that comes at the same time may be refused once.
+     * Whether any process, including this one, holds a lock. Writes nothing, but the probe may make a concurrent
+     * {@link #tryLock} in another process fail once.
      *
-     * @param name a plain file name
-     * @return false if the lock is free, or its file was never created; true also where that cannot be found out
-     * @throws IOException if the directory was closed
+     * @return false if the lock is free or its file does not exist; true if it is held or its state is unknown
+     * @throws IOException if the directory is closed
      */
     boolean isLocked(String name) throws IOException;
 
     /**
-     * Forces a file that others have written, and that nobody is writing now. Changes nothing in it, so a right to read
-     * it will do, except on Windows.
+     * Syncs a file that another process wrote and that is not being written now. Needs only read permission, except on
+     * Windows.
      *
-     * @param name a plain file name
-     * @throws java.nio.file.NoSuchFileException if there is no such file
-     * @throws ForceFailedException if it cannot be forced
-     * @throws IOException if it cannot be opened
+     * @throws java.nio.file.NoSuchFileException if the file does not exist
+     * @throws ForceFailedException if the fsync fails
      */
     void force(String name) throws IOException;
 
     /**
-     * Sees to it that the lock taken last is still held, which other code may have caused to be lost. Every call that
-     * changes something does the same first; this is for those who only append to open files.
+     * Checks and renews the most recently acquired lock, which other code can cause to be dropped. Every modifying
+     * method does this itself, so it is needed only by callers that just append to open files.
      *
-     * @throws LockLostException if another process may write in the directory: then every change is refused from now on
-     * @throws IOException if that cannot be found out
+     * @throws LockLostException if another process may be writing to the directory. All later modifications are
+     *     rejected
      */
     default void keepLock() throws IOException {}
 
-    /**
-     * The space left on the file system, as far as this process may use it.
-     *
-     * @return the number of bytes
-     * @throws IOException if that cannot be found out
-     */
+    /** Returns the free bytes available to this process. */
     long usableBytes() throws IOException;
 
     /**
-     * The free space of the file system, if this process may use also what is kept for root; otherwise the same as
-     * {@link #usableBytes()}. Some file systems count among it what nobody may use.
-     *
-     * @return the number of bytes
-     * @throws IOException if that cannot be found out
+     * Returns the free bytes including those reserved for root, if this process can use them, and otherwise
+     * {@link #usableBytes()}. Some file systems include space that no user can allocate.
      */
     default long freeBytes() throws IOException {
         return usableBytes();
     }
 
-    /**
-     * The size of the file system.
-     *
-     * @return the number of bytes
-     * @throws IOException if that cannot be found out
-     */
+    /** Returns the size of the file system in bytes. */
     long totalBytes() throws IOException;
 
     /**
-     * Allocates private memory outside the heap: zeroed, readable and writable, page aligned, backed by memory in every
-     * page from the beginning, so that no later failure of a disk can reach it. Neither {@code -Xmx} nor
-     * {@code -XX:MaxDirectMemorySize} counts it.
+     * Allocates zeroed, writable, page-aligned off-heap memory. Every page is faulted in up front, so a later disk
+     * failure cannot affect it. It counts toward neither {@code -Xmx} nor {@code -XX:MaxDirectMemorySize}.
      *
-     * @param bytes the number of bytes, 1 to {@link #MAX_MAPPING}
-     * @return the memory; the caller releases it
-     * @throws java.io.UncheckedIOException if there is not that much, or the directory was closed
+     * @param bytes the size, 1 to {@link #MAX_MAPPING}
+     * @return the memory, which the caller must release
+     * @throws java.io.UncheckedIOException if the allocation fails or the directory is closed
      */
     Mapping allocate(long bytes);
 
     /**
-     * Ends the use of the directory. Files and mappings that were opened, and locks that were taken, stay as they are;
-     * every other call fails with an {@link IOException} from now on. Closing twice does nothing.
-     *
-     * @throws IOException if the operating system reports an error
+     * Closes the directory. Open files, mappings and locks stay valid, but all other calls then throw
+     * {@link IOException}. Idempotent.
      */
     @Override
     void close() throws IOException;

@@ -5,35 +5,36 @@ import java.security.SecureRandom;
 import java.util.HexFormat;
 
 /**
- * The identity of a store: 128 random bits, drawn when the store is created and written into every file of it.
+ * The identity of a store: 128 random bits, generated at creation and written into every file header.
  *
- * <p>It also seeds the checksums ({@link ChecksumMask}), so that no bytes of one store verify in another.
+ * <p>It also seeds the checksums ({@link ChecksumMask}), so data from one store fails verification in another.
  *
- * @param high the first eight bytes on disk, as a little-endian number
- * @param low the next eight bytes on disk, as a little-endian number
+ * @param high the first eight bytes on disk, little-endian
+ * @param low the last eight bytes on disk, little-endian
  */
 public record StoreId(long high, long low) {
 
-    /** Bytes on disk. */
     public static final int LENGTH = 8 + 8;
 
-    /** Draws a new identity. */
     public static StoreId random() {
         SecureRandom random = new SecureRandom();
         return new StoreId(random.nextLong(), random.nextLong());
     }
 
-    /** Reads the identity at {@code at} of a little-endian buffer, which keeps its position. */
+    /** Reads an id at absolute position {@code at} of a little-endian buffer. */
     public static StoreId get(ByteBuffer source, int at) {
         return new StoreId(source.getLong(at), source.getLong(at + 8));
     }
 
-    /** Writes the identity at {@code at} of a little-endian buffer, which keeps its position. */
+    /** Writes this id at absolute position {@code at} of a little-endian buffer. */
     public void put(ByteBuffer target, int at) {
         target.putLong(at, high).putLong(at + 8, low);
     }
 
-    /** Spelled out, as is the next: what a record has of its own is made when first called, and each open calls it. */
+    /**
+     * Written by hand, like hashCode, because the generated methods are bootstrapped on first use, which would slow
+     * down open.
+     */
     @Override
     public boolean equals(Object other) {
         return other instanceof StoreId id && id.high == high && id.low == low;
@@ -44,7 +45,7 @@ public record StoreId(long high, long low) {
         return Long.hashCode(high ^ low);
     }
 
-    /** The bytes on disk as 32 hexadecimal digits. */
+    /** Returns the on-disk bytes as 32 hex digits. */
     @Override
     public String toString() {
         HexFormat hex = HexFormat.of();

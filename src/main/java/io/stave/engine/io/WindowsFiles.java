@@ -132,7 +132,7 @@ final class WindowsFiles {
      */
     private static IOException classify(FileSystemException failure, Path source, Path reported) {
         boolean refused = failure instanceof AccessDeniedException || failure.getClass() == FileSystemException.class;
-        if (!refused || NoSpaceException.means(failure.getReason()) || !Files.exists(source)) {
+        if (!refused || NoSpaceException.isNoSpace(failure.getReason()) || !Files.exists(source)) {
             return failure;
         }
         return inUse(reported, failure);

@@ -1,8 +1,8 @@
 /**
- * The only access to the file system: what a store needs of it, and the real implementation.
+ * The file system layer: the interfaces through which a store does all of its I/O, and their real implementation.
  *
- * <p>Each call documents what a crash may undo. This package does not know the meaning of the bytes. It is not affected
- * by an interrupt of the calling thread (I13), needs no JVM flag (I12), and prints no warning.
+ * <p>Each operation documents what a crash may undo. This package knows nothing about record formats. It is unaffected
+ * by interrupts (I13), needs no JVM flags (I12), and prints no warnings.
  */
 @NullMarked
 package io.stave.engine.io;

@@ -1,12 +1,6 @@
 package io.stave.engine.keydir;
 
-/**
- * Fills a compact keydir.
- *
- * <p>While it loads, each slot has 8 more bytes for the sequence of its record.
- *
- * @since 0.1
- */
+/** Fills a {@link CompactKeydir}. During the load, each slot takes 8 extra bytes for its record's sequence. */
 public final class CompactFiller implements KeydirFiller<CompactKeydir> {
 
     private final CompactKeydir keydir;
@@ -15,11 +9,7 @@ public final class CompactFiller implements KeydirFiller<CompactKeydir> {
     // Guarded by this.
     private boolean finished;
 
-    /**
-     * Creates a filler without records.
-     *
-     * @param memory for the tables; must outlive the keydir
-     */
+    /** Creates an empty filler. The table allocator must outlive the keydir. */
     public CompactFiller(TableMemory memory) {
 
         stripes = CompactKeydir.create(memory, true);
@@ -27,13 +17,13 @@ public final class CompactFiller implements KeydirFiller<CompactKeydir> {
     }
 
     @Override
-    public CompactFeed feed(RecordFeed.Losses losses) {
+    public CompactFeed feed(RecordFeed.SupersededListener losses) {
         return new CompactFeed(this, losses);
     }
 
     @Override
     public void expect(long keys) {
-        int slots = TableShape.roomyFor((int) Math.min(keys / stripes.length, TableShape.MAX_SLOTS / 2));
+        int slots = TableSizing.withHeadroom((int) Math.min(keys / stripes.length, TableSizing.MAX_SLOTS / 2));
         for (Stripe stripe : stripes) {
             stripe.expect(slots);
         }

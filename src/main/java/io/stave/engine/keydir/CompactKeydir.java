@@ -3,65 +3,58 @@ package io.stave.engine.keydir;
 import java.util.function.Consumer;
 
 /**
- * The default keydir: 24 bytes a slot, off the heap, without keys.
+ * The default keydir: an off-heap hash index with 24-byte slots that stores fingerprints instead of keys.
  *
- * <p>The first bits of a fingerprint choose one of 256 stripes, the following ones the place in the stripe's
- * {@link Table}. An empty keydir takes some ten kilobytes; from about 200,000 keys on it takes 28 to 35 bytes a key.
+ * <p>The top bits of a fingerprint select one of 256 stripes, and the next bits a slot in that stripe's
+ * {@link SlotTable}. An empty keydir takes tens of kilobytes. Above roughly 200,000 keys it takes 28 to 35 bytes per
+ * key.
  *
  * <h2>Concurrency</h2>
  *
  * <pre>
  *   reader                                   writer, holding the stripe's monitor
- *   s = stamp (acquire); odd: again          find the place; count the slots to move     (only reads)
+ *   s = stamp (acquire); retry if odd        find the slot and the range to shift     (reads only)
  *   t = table                                stamp = odd, fence
- *   search t, copy the location              move up to 64 slots, or write one
- *   fence; stamp != s: again                 stamp = even (release)
+ *   search t, copy the location              shift up to 64 slots, or write one
+ *   fence; retry if stamp != s               stamp = even (release)
  * </pre>
  *
- * Each stripe has a stamp, as in a sequence lock: readers write nothing that is shared. If a writer has changed a slot
- * of the stripe meanwhile, the reader discards what it has read and tries again. So it never uses a torn slot, and
- * never misses a key that was being moved.
+ * Each stripe is protected by a seqlock, so uncontended reads write no shared memory. A reader that overlaps a write to
+ * its stripe discards its result and retries. It therefore never uses a torn slot or misses a key that was being
+ * shifted.
  *
- * <p><b>One stamp for a whole stripe is enough.</b> A put keeps it odd for tens of nanoseconds. A reader is disturbed
- * only if it is in the same stripe at that time, 1 in 256. Finer stamps would not help where it happens most, on one
- * hot key.
+ * <p><b>One stamp per stripe is enough.</b> A put keeps the stamp odd for tens of nanoseconds, and a concurrent reader
+ * has a 1 in 256 chance of being in that stripe. Finer stamps would not help in the worst case, a single hot key.
  *
- * <p><b>A change is short.</b> At 7/8 full an insert moves 32 slots on average. Long runs of slots are rare, by a
- * factor e for every 117 slots, so the longest of 10 million keys has about a thousand. However long it is, it is moved
- * in pieces of at most 64 slots, beginning at the free end, and between two pieces the table is complete, with one slot
- * twice. So readers never wait for a long change (I11).
+ * <p><b>Write sections are short.</b> At a load factor of 7/8, an insert shifts 32 slots on average. The frequency of
+ * longer runs falls by a factor of e every 117 slots, so the longest run among 10 million keys is about 1,000 slots.
+ * Runs are shifted at most 64 slots at a time, starting from the free end. Between steps the table is consistent, with
+ * one slot duplicated, so readers never wait for a long shift (I11).
  *
- * <p><b>Readers get through.</b> A reader that was disturbed registers itself, and writers of the stripe then pause
- * before each change until it is done, for some microseconds at most. So a busy writer cannot starve it, and a slow
- * reader cannot stop a writer. If a writer loses its processor in the few nanoseconds of an odd stamp, readers of that
- * stripe yield until it is back.
+ * <p><b>Readers are not starved.</b> A reader that has to retry registers itself, and writers to that stripe then spin
+ * before each change until it finishes, for a few microseconds at most. A busy writer cannot starve a reader, and a
+ * slow reader cannot block a writer. If a writer is descheduled while the stamp is odd, readers of that stripe yield
+ * until it resumes.
  *
- * <p><b>Growth.</b> The table is copied in order, while readers use the old one. The new one is published by one store,
- * without a new stamp: both tables are equal until the next change, and that changes the stamp. A reader that is still
- * in the old table then tries again. The old table goes to {@link TableMemory#retire}. Writers of the stripe wait for
- * the copy, a 256th of the keydir. A table shrinks in the same way when less than a third of it is in use.
- *
- * @since 0.1
+ * <p><b>Resizing.</b> The table is copied in order while readers keep using the old one. The new table is published
+ * with a single store and no stamp change: both tables are equal until the next write, whose stamp change makes any
+ * reader still in the old table retry. The old table goes to {@link TableMemory#retire}. Writers to the stripe wait for
+ * the copy, which covers 1/256 of the keydir. A table shrinks the same way when it is less than a third full.
  */
-public final class CompactKeydir implements Keydir {
+public final class CompactKeydir implements KeyDirectory {
 
     private final Stripe[] stripes;
 
-    /**
-     * Creates an empty keydir, which takes no memory yet.
-     *
-     * @param memory for the tables; must outlive the keydir
-     */
+    /** Creates an empty keydir, which allocates tables on demand. The allocator must outlive the keydir. */
     public CompactKeydir(TableMemory memory) {
         this(create(memory, false));
     }
 
-    /** A keydir of stripes that were filled elsewhere. */
+    /** Creates a keydir over existing stripes. */
     CompactKeydir(Stripe[] stripes) {
         this.stripes = stripes;
     }
 
-    /** The stripes of an empty keydir. */
     static Stripe[] create(TableMemory memory, boolean filling) {
         Stripe[] stripes = new Stripe[stripes()];
         for (int i = 0; i < stripes.length; i++) {
@@ -72,17 +65,17 @@ public final class CompactKeydir implements Keydir {
 
     /** Returns the index of the stripe of a fingerprint. */
     static int stripeOf(long high) {
-        return (int) (high >>> Long.SIZE - Table.STRIPE_BITS);
+        return (int) (high >>> Long.SIZE - SlotTable.STRIPE_BITS);
     }
 
-    /** Zero marks an empty slot. So the one fingerprint in 2^64 that begins with it is replaced by the next one. */
+    /** Maps 0 to 1, because a zero high word marks an empty slot. This affects one fingerprint in 2^64. */
     static long nonZero(long high) {
         return high == 0 ? 1 : high;
     }
 
-    /** How many stripes there are, each with a table of its own. */
+    /** The number of stripes. */
     public static int stripes() {
-        return 1 << Table.STRIPE_BITS;
+        return 1 << SlotTable.STRIPE_BITS;
     }
 
     @Override
@@ -90,14 +83,7 @@ public final class CompactKeydir implements Keydir {
         return find(high, low, out);
     }
 
-    /**
-     * Looks up a location as {@link #find(long, int, Key, Location)} does, by the fingerprint alone.
-     *
-     * @param high the first 64 bits of the fingerprint
-     * @param low the last 32 bits of the fingerprint
-     * @param out filled if found, else left alone
-     * @return whether there is a location
-     */
+    /** Like {@link #find(long, int, Key, Location)}, but without the key. */
     public boolean find(long high, int low, Location out) {
         return stripes[stripeOf(high)].find(nonZero(high), low, out);
     }
@@ -112,18 +98,7 @@ public final class CompactKeydir implements Keydir {
         return put(high, low, segment, offset, length, flags, previous);
     }
 
-    /**
-     * Sets a location as {@link #put(long, int, Key, int, int, int, int, Location)} does, by the fingerprint alone.
-     *
-     * @param high the first 64 bits of the fingerprint
-     * @param low the last 32 bits of the fingerprint
-     * @param segment the low 32 bits of the segment's id
-     * @param offset of the record, in bytes
-     * @param length of the record, in bytes
-     * @param flags seven bits
-     * @param previous filled with the location that was replaced, else left alone
-     * @return whether a location was replaced
-     */
+    /** Like {@link #put(long, int, Key, int, int, int, int, Location)}, but without the key. */
     public boolean put(long high, int low, int segment, int offset, int length, int flags, Location previous) {
         long packed = Location.pack(offset, length, flags);
         return stripes[stripeOf(high)].put(nonZero(high), low, segment, packed, previous);
@@ -134,14 +109,7 @@ public final class CompactKeydir implements Keydir {
         return remove(high, low, previous);
     }
 
-    /**
-     * Removes a location as {@link #remove(long, int, Key, Location)} does, by the fingerprint alone.
-     *
-     * @param high the first 64 bits of the fingerprint
-     * @param low the last 32 bits of the fingerprint
-     * @param previous filled with the location that was removed, else left alone
-     * @return whether a location was removed
-     */
+    /** Like {@link #remove(long, int, Key, Location)}, but without the key. */
     public boolean remove(long high, int low, Location previous) {
         return stripes[stripeOf(high)].remove(nonZero(high), low, previous);
     }

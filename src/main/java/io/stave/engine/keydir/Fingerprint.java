@@ -1,22 +1,18 @@
 package io.stave.engine.keydir;
 
 /**
- * 96 bits of a keyed hash that stand for a key.
+ * The 96-bit keyed hash that represents a key.
  *
- * <p>Mutable, so that a thread can hash one key after the other into the same object. Not safe for use by several
- * threads at once.
- *
- * @since 0.1
+ * <p>Mutable, so that a thread can reuse one instance. Not thread-safe.
  */
 public final class Fingerprint {
 
-    /** The bits that choose stripe and slot, and that order the slots. */
+    /** The bits that select the stripe and slot, and by which slots are ordered. */
     public long high;
 
     /** The remaining bits, compared for equality only. */
     public int low;
 
-    /** A fingerprint of zeros, to be filled by {@link KeyHash}. */
     public Fingerprint() {}
 
     @Override

@@ -1,25 +1,15 @@
 package io.stave.engine.keydir;
 
 /**
- * The bytes of a key, for a keydir that stores whole keys. The compact one uses the fingerprint only.
+ * The bytes of a key, for keydirs that store full keys. The compact keydir uses only the fingerprint.
  *
- * <p>Valid during the call that it is passed to: a keydir that keeps the bytes copies them.
- *
- * @since 0.1
+ * <p>Valid only during the call that it is passed to, so a keydir must copy the bytes to keep them.
  */
 public interface Key {
 
-    /**
-     * How long it is.
-     *
-     * @return the number of bytes
-     */
+    /** Returns the length in bytes. */
     int length();
 
-    /**
-     * Copies all bytes.
-     *
-     * @param target receives them from its beginning; at least {@link #length} long
-     */
+    /** Copies the key to the start of {@code target}, which must hold at least {@link #length} bytes. */
     void copyTo(byte[] target);
 }

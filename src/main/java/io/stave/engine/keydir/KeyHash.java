@@ -7,16 +7,14 @@ import java.nio.ByteOrder;
 import java.util.Objects;
 
 /**
- * SipHash-2-4 with 128 bits of output, keyed with the secret of the store; a {@link Fingerprint} keeps 96 of them.
+ * Computes key fingerprints with 128-bit SipHash-2-4, keyed with the store's secret. A {@link Fingerprint} keeps 96 of
+ * the bits.
  *
- * <p>It has to be a pseudo-random function with a secret key, because whoever chooses the keys must not be able to
- * choose colliding fingerprints: a put uses the fingerprint alone and would replace another key. Nor may anybody
- * produce long runs of slots. SipHash is by Aumasson and Bernstein, "SipHash: a fast short-input PRF" (2012); the
- * 128-bit form is that of their reference implementation.
+ * <p>The hash must be a keyed PRF, so that clients cannot craft collisions. A put looks only at the fingerprint and
+ * would overwrite the colliding key. Clients must not be able to cause long probe runs either. See Aumasson and
+ * Bernstein, "SipHash: a fast short-input PRF" (2012). The 128-bit variant follows their reference implementation.
  *
  * <p>Immutable and thread-safe.
- *
- * @since 0.1
  */
 public final class KeyHash {
 
@@ -28,25 +26,16 @@ public final class KeyHash {
     private final long k0;
     private final long k1;
 
-    /**
-     * A hash function of its own for every secret.
-     *
-     * @param k0 the first 8 bytes of the secret, read as a little-endian number
-     * @param k1 the last 8 bytes of the secret, likewise
-     */
+    /** Creates the hash function for a secret, given as its first and last 8 bytes in little-endian order. */
     public KeyHash(long k0, long k1) {
         this.k0 = k0;
         this.k1 = k1;
     }
 
     /**
-     * Hashes a range of an array.
+     * Hashes a range of an array, which may be empty, into {@code out}. The array is neither modified nor retained.
      *
-     * @param key holds the key; it is only read, and not kept
-     * @param offset of the key's first byte
-     * @param length of the key in bytes; 0 is allowed
-     * @param out receives the fingerprint
-     * @throws IndexOutOfBoundsException if the range does not lie in the array
+     * @throws IndexOutOfBoundsException if the range is out of bounds
      */
     public void hash(byte[] key, int offset, int length, Fingerprint out) {
         Objects.checkFromIndexSize(offset, length, key.length);
@@ -64,14 +53,10 @@ public final class KeyHash {
     }
 
     /**
-     * Hashes a range of a buffer, by absolute index: position, limit and byte order of the buffer are neither used nor
-     * changed, but the range must lie below the limit.
+     * Hashes a range of a buffer, which may be empty, into {@code out}. Uses absolute access and ignores the buffer's
+     * position and byte order. The buffer is neither modified nor retained.
      *
-     * @param key holds the key; it is only read, and not kept
-     * @param offset absolute index of the key's first byte
-     * @param length of the key in bytes; 0 is allowed
-     * @param out receives the fingerprint
-     * @throws IndexOutOfBoundsException if the range does not lie in the buffer
+     * @throws IndexOutOfBoundsException if the range extends past the buffer's limit
      */
     public void hash(ByteBuffer key, int offset, int length, Fingerprint out) {
         Objects.checkFromIndexSize(offset, length, key.limit());
@@ -88,7 +73,7 @@ public final class KeyHash {
         sip.finish(out);
     }
 
-    /** The four words of state; it never leaves a call of {@code hash}, so the compiler keeps it in registers. */
+    /** The SipHash state. It never escapes {@code hash}, so the JIT keeps it in registers. */
     private static final class Sip {
         private long v0;
         private long v1;
@@ -97,7 +82,7 @@ public final class KeyHash {
 
         Sip(long k0, long k1) {
             v0 = k0 ^ 0x736f6d6570736575L;
-            v1 = k1 ^ 0x646f72616e646f6dL ^ 0xee; // 0xee and 0xdd tell the 128-bit form from the 64-bit one
+            v1 = k1 ^ 0x646f72616e646f6dL ^ 0xee; // 0xee and 0xdd are specific to the 128-bit variant
             v2 = k0 ^ 0x6c7967656e657261L;
             v3 = k1 ^ 0x7465646279746573L;
         }

@@ -12,14 +12,14 @@ package io.stave.engine.keydir;
  *
  * @param <K> the type of the keydir
  */
-public interface KeydirFiller<K extends Keydir> extends AutoCloseable {
+public interface KeydirFiller<K extends KeyDirectory> extends AutoCloseable {
 
     /**
      * Returns a feed for one thread, which must flush it at the end.
      *
      * @param losses called with each put that loses; tombstones that lose are not reported
      */
-    RecordFeed feed(RecordFeed.Losses losses);
+    RecordFeed feed(RecordFeed.SupersededListener losses);
 
     /**
      * Announces the expected total number of keys, so that tables need not grow step by step. If the estimate is too

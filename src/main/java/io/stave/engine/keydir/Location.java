@@ -1,9 +1,9 @@
 package io.stave.engine.keydir;
 
 /**
- * The place of a record: segment id, offset and length, and the flags that the keydir stores with them.
+ * The location of a record (segment, offset and length), plus the flags that the keydir stores with it.
  *
- * <p>In a slot, offset, length and flags share one word:
+ * <p>In a slot, the offset, length and flags are packed into one word:
  *
  * <pre>
  *   63                              33 32                         7 6           0
@@ -12,19 +12,17 @@ package io.stave.engine.keydir;
  *  +----------------------------------+----------------------------+-------------+
  * </pre>
  *
- * Mutable, so that a thread can reuse it for one lookup after the other. Not thread-safe.
- *
- * @since 0.1
+ * Mutable, so that a thread can reuse one instance across lookups. Not thread-safe.
  */
 public final class Location {
 
-    /** The largest offset a location can hold, in bytes: a segment file stays below 2 GiB. */
+    /** The maximum offset, which limits a segment to just under 2 GiB. */
     public static final int MAX_OFFSET = Integer.MAX_VALUE;
 
-    /** The largest length a location can hold, in bytes. */
+    /** The maximum record length in bytes. */
     public static final int MAX_LENGTH = (1 << 26) - 1;
 
-    /** Flag: the record expires. */
+    /** Flag: the record has an expiry. */
     public static final int EXPIRY = 1;
 
     /** Flag: the record refers to a blob. */
@@ -38,35 +36,23 @@ public final class Location {
     /** The low 32 bits of the segment's id. */
     public int segment;
 
-    /** Of the record's first byte in the segment file, in bytes. */
+    /** The record's offset in the segment file. */
     public int offset;
 
-    /** Of the whole record, in bytes. */
+    /** The length of the whole record, including its header. */
     public int length;
 
-    /** {@link #EXPIRY} and {@link #BLOB}; the other five bits are kept as given. */
+    /** {@link #EXPIRY} and {@link #BLOB}. The other five bits are preserved but unused. */
     public int flags;
 
-    /** A location of zeros, to be filled by a {@link Keydir}. */
     public Location() {}
 
-    /**
-     * Combines the flags of a record.
-     *
-     * @param expires whether the record expires
-     * @param blob whether it refers to a blob
-     * @return {@link #EXPIRY}, {@link #BLOB}, both or none
-     */
+    /** Returns the flags for a record. */
     public static int flags(boolean expires, boolean blob) {
         return (expires ? EXPIRY : 0) | (blob ? BLOB : 0);
     }
 
-    /**
-     * Fills this from the two words of a slot.
-     *
-     * @param newSegment the low 32 bits of the segment's id
-     * @param packed the word that {@link #pack} made
-     */
+    /** Sets this location from a segment and a word produced by {@link #pack}. */
     public void set(int newSegment, long packed) {
         segment = newSegment;
         offset = offset(packed);
@@ -75,43 +61,31 @@ public final class Location {
     }
 
     /**
-     * The word of a slot that holds offset, length and flags.
+     * Packs an offset, length and flags into one word.
      *
-     * @param offset at most {@link #MAX_OFFSET}
-     * @param length at most {@link #MAX_LENGTH}
-     * @param flags seven bits
-     * @return the word
-     * @throws IllegalArgumentException if one of them does not fit
+     * @throws IllegalArgumentException if any of them is out of range
      */
     public static long pack(int offset, int length, int flags) {
         if (offset < 0 || length < 0 || length > MAX_LENGTH || flags < 0 || flags > MAX_FLAGS) {
             throw new IllegalArgumentException("offset " + offset + ", length " + length + ", flags " + flags
-                    + ": must lie in 0.." + MAX_OFFSET + ", 0.." + MAX_LENGTH + ", 0.." + MAX_FLAGS);
+                    + ": must be in 0.." + MAX_OFFSET + ", 0.." + MAX_LENGTH + ", 0.." + MAX_FLAGS);
         }
         return (long) offset << OFFSET_SHIFT | (long) length << FLAG_BITS | flags;
     }
 
     /**
-     * The same word with another offset.
+     * Returns a packed word with its offset replaced.
      *
-     * @param packed a word that {@link #pack} made
-     * @param offset at most {@link #MAX_OFFSET}
-     * @return the word
-     * @throws IllegalArgumentException if the offset does not fit
+     * @throws IllegalArgumentException if the offset is negative
      */
     public static long withOffset(long packed, int offset) {
         if (offset < 0) {
-            throw new IllegalArgumentException("offset " + offset + ": must lie in 0.." + MAX_OFFSET);
+            throw new IllegalArgumentException("offset " + offset + ": must be in 0.." + MAX_OFFSET);
         }
         return packed & (1L << OFFSET_SHIFT) - 1 | (long) offset << OFFSET_SHIFT;
     }
 
-    /**
-     * The offset in a word.
-     *
-     * @param packed a word that {@link #pack} made
-     * @return the offset
-     */
+    /** Extracts the offset from a packed word. */
     public static int offset(long packed) {
         return (int) (packed >>> OFFSET_SHIFT);
     }

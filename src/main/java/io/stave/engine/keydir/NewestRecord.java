@@ -1,6 +1,6 @@
 package io.stave.engine.keydir;
 
-/** Keeps the newest of the records of one key that it is offered, by {@link RecordOrder}. Not thread-safe. */
+/** Tracks the newest of the records offered for one key, according to {@link RecordOrder}. Not thread-safe. */
 public final class NewestRecord {
 
     private boolean found;

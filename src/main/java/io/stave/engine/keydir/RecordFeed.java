@@ -1,37 +1,21 @@
 package io.stave.engine.keydir;
 
-/**
- * How one thread offers records to a {@link KeydirFiller}. Not thread-safe.
- *
- * @since 0.1
- */
+/** One thread's handle for offering records to a {@link KeydirFiller}. Not thread-safe. */
 public interface RecordFeed {
 
-    /** Is called with each put that lost. */
+    /** Receives the puts that were superseded. */
     @FunctionalInterface
-    interface Losses {
-        /**
-         * Called on the thread that offers.
-         *
-         * @param superseded the location of the put that lost; valid during the call
-         */
-        void lost(Location superseded);
+    interface SupersededListener {
+        /** Called on the offering thread. The location is valid only during the call. */
+        void onSuperseded(Location superseded);
     }
 
     /**
-     * Offers a record. It may only count after {@link #flush}.
+     * Offers a record, which may be buffered until {@link #flush}. The sequence must not be negative. See
+     * {@link KeyDirectory#put} for the other parameters.
      *
-     * @param high the first 64 bits of the key's fingerprint
-     * @param low the last 32 bits of the key's fingerprint
-     * @param key the key itself, valid during the call
-     * @param sequence of the record, 63 bits
-     * @param tombstone whether the record is a tombstone
-     * @param segment the low 32 bits of the segment's id
-     * @param offset of the record, in bytes, at most {@link Location#MAX_OFFSET}
-     * @param length of the record, in bytes, at most {@link Location#MAX_LENGTH}
-     * @param flags seven bits, {@link Location#EXPIRY} and {@link Location#BLOB} among them
-     * @throws IllegalArgumentException if sequence, offset, length or flags do not fit
-     * @throws IllegalStateException if the filling has ended, or the keydir can hold no more
+     * @throws IllegalArgumentException if the sequence, offset, length or flags are out of range
+     * @throws IllegalStateException if the filler has finished or the keydir is full
      */
     void offer(
             long high,
@@ -44,6 +28,6 @@ public interface RecordFeed {
             int length,
             int flags);
 
-    /** Hands over all records that wait. */
+    /** Applies all buffered records. */
     void flush();
 }

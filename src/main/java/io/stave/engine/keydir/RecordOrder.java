@@ -1,14 +1,11 @@
 package io.stave.engine.keydir;
 
 /**
- * Decides which of two records of a key counts (I3): the one with the larger sequence. A record and its copy that a
- * merge made have the same sequence; of these the one in the segment with the larger id counts, then the one with the
- * larger offset.
+ * Orders the records of one key (I3). The higher sequence wins. A record and its merge copy have the same sequence, so
+ * ties go to the higher segment id, and then the higher offset.
  *
- * <p>While a keydir is filled it stores an order for each record: the sequence, shifted left by one, and a bit for
- * tombstones.
- *
- * @since 0.1
+ * <p>While a keydir is being filled, it stores an <i>order</i> for each record: the sequence shifted left by one, with
+ * the low bit set for a tombstone.
  */
 public final class RecordOrder {
 
@@ -23,11 +20,8 @@ public final class RecordOrder {
     private RecordOrder() {}
 
     /**
-     * The order of a record.
+     * Returns the order for a record.
      *
-     * @param sequence of the record, 63 bits
-     * @param tombstone whether the record is a tombstone
-     * @return both in one number
      * @throws IllegalArgumentException if the sequence is negative
      */
     public static long of(long sequence, boolean tombstone) {
@@ -41,36 +35,18 @@ public final class RecordOrder {
         return order >>> 1;
     }
 
-    /**
-     * Whether it is that of a tombstone.
-     *
-     * @param order of a record
-     * @return whether the record is a tombstone
-     */
     public static boolean isTombstone(long order) {
         return (order & TOMBSTONE) != 0;
     }
 
-    /**
-     * Counts a tombstone.
-     *
-     * @param order of a record
-     * @return 1 if it is a tombstone, else 0
-     */
+    /** Returns 1 for a tombstone and 0 otherwise. */
     public static int tombstones(long order) {
         return (int) (order & TOMBSTONE);
     }
 
     /**
-     * Compares two records of one key; both locations packed as by {@link Location#pack}.
-     *
-     * @param order of the one
-     * @param segment of the one: the low 32 bits of its id
-     * @param packed offset, length and flags of the one
-     * @param otherOrder of the other
-     * @param otherSegment of the other
-     * @param otherPacked of the other
-     * @return more than 0 if the one counts, less than 0 if the other does, 0 if they are the same record
+     * Compares two records of one key, with locations packed by {@link Location#pack}. Returns a positive number if the
+     * first wins, a negative one if the second wins, and 0 if they are the same record.
      */
     public static int compare(
             long order, int segment, long packed, long otherOrder, int otherSegment, long otherPacked) {

@@ -6,23 +6,20 @@ import java.lang.invoke.VarHandle;
 import java.util.function.Consumer;
 
 /**
- * One stripe of a keydir: a table, the lock of its writers, and the stamp for its readers. {@link CompactKeydir}
- * explains how they work together.
+ * One stripe of a {@link CompactKeydir}: a table, a monitor for writers, and a seqlock stamp for readers. See that
+ * class for the protocol.
  *
  * <p>While it is being filled, a stripe also holds tombstones and sequences; see {@link KeydirFiller}.
  */
 final class Stripe {
 
-    /** The most bytes to move before readers are let in again: about a hundred nanoseconds. */
-    private static final int MOST_MOVED = 64 * TableShape.SLOT;
+    /** The maximum bytes shifted in one write section, which takes about 100 ns. */
+    private static final int MAX_SHIFT_BYTES = 64 * TableSizing.SLOT;
 
-    /** How often a writer checks whether readers that it has disturbed are done: some microseconds. */
-    private static final int COURTESY = 256;
+    /** How often a writer spins for retrying readers, which adds up to a few microseconds. */
+    private static final int WRITER_SPINS = 256;
 
-    /**
-     * After so many failed reads a reader yields its processor, because the writer may have lost its own during a
-     * change.
-     */
+    /** A reader yields after this many retries, in case the writer was descheduled inside a write section. */
     private static final int READS_BEFORE_YIELD = 64;
 
     private static final int RETRY = -1;
@@ -44,33 +41,32 @@ final class Stripe {
         }
     }
 
-    // Constant.
     private final TableMemory memory;
 
-    // Written by the holder of this stripe's monitor, read by all.
-    private volatile Table table = Table.EMPTY;
+    // Written under the monitor, read without it.
+    private volatile SlotTable table = SlotTable.EMPTY;
     private volatile int count;
-    private volatile long stamp; // odd while the holder of the monitor changes slots
+    private volatile long stamp; // odd during a write section
 
-    // Written by readers that were held up.
+    // The number of readers that are retrying.
     private volatile int waiting;
 
     // Guarded by this.
     private boolean filling;
     private int tombstones;
     private int expectedSlots;
-    private long prefetched; // keeps the reads of prefetch from being optimized away
+    private long prefetched; // keeps the prefetch loads from being optimized away
 
     Stripe(TableMemory memory, boolean filling) {
         this.memory = memory;
         this.filling = filling;
     }
 
-    // Readers, without the monitor.
+    // ---- readers, without the monitor
 
     boolean find(long high, int low, Location out) {
         int outcome = attempt(high, low, out);
-        return outcome == RETRY ? findAgain(high, low, out) : outcome == FOUND;
+        return outcome == RETRY ? retryFind(high, low, out) : outcome == FOUND;
     }
 
     private int attempt(long high, int low, Location out) {
@@ -78,7 +74,7 @@ final class Stripe {
         if ((before & 1) != 0) {
             return RETRY;
         }
-        Table current = table; // once: the table that belongs to the stamp, or the next one with the same contents
+        SlotTable current = table; // read once; either the stamp's table or a resized copy with the same content
         int at = current.search(high, low);
         int segment = 0;
         long packed = 0;
@@ -86,7 +82,7 @@ final class Stripe {
             segment = current.segment(at);
             packed = current.packed(at);
         }
-        VarHandle.acquireFence(); // all reads above come before the read below
+        VarHandle.acquireFence(); // orders the reads above before the stamp check
         if ((long) STAMP.getOpaque(this) != before) {
             return RETRY;
         }
@@ -94,14 +90,14 @@ final class Stripe {
             out.set(segment, packed);
             return FOUND;
         }
-        if (current == Table.CLOSED) {
+        if (current == SlotTable.CLOSED) {
             throw closed();
         }
         return ABSENT;
     }
 
-    /** Retries as a registered reader, so that writers pause: a stripe under constant writes would starve it. */
-    private boolean findAgain(long high, int low, Location out) {
+    /** Retries as a registered reader, which makes writers pause. Constant writes could otherwise starve it. */
+    private boolean retryFind(long high, int low, Location out) {
         WAITING.getAndAdd(this, 1);
         try {
             int outcome = RETRY;
@@ -127,7 +123,7 @@ final class Stripe {
     void lookUp(long high, int low, NewestRecord newest) {
         for (int tries = 1; ; tries++) {
             long before = (long) STAMP.getAcquire(this);
-            Table current = present();
+            SlotTable current = openTable();
             int at = current.search(high, low);
             long order = at < 0 ? 0 : current.sequence(at);
             int segment = at < 0 ? 0 : current.segment(at);
@@ -160,13 +156,13 @@ final class Stripe {
         return table.bytes();
     }
 
-    // Writers, with the monitor.
+    // ---- writers, holding the monitor
 
     synchronized boolean put(long high, int low, int segment, long packed, Location previous) {
         if (filling) {
             return offer(high, low, RecordOrder.LIVE_PUT, segment, packed, true, previous);
         }
-        Table current = present();
+        SlotTable current = openTable();
         int at = current.search(high, low);
         if (at >= 0) {
             previous.set(current.segment(at), current.packed(at));
@@ -182,7 +178,7 @@ final class Stripe {
             // An older put may still be offered.
             return offer(high, low, RecordOrder.LIVE_TOMBSTONE, 0, 0, true, previous);
         }
-        int at = present().search(high, low);
+        int at = openTable().search(high, low);
         if (at < 0) {
             return false;
         }
@@ -191,14 +187,14 @@ final class Stripe {
     }
 
     synchronized boolean removeIf(long high, int low, int segment, int offset, Location previous) {
-        int at = present().search(high, low);
-        if (at < 0 || !standsAt(table, at, segment, offset)) {
+        int at = openTable().search(high, low);
+        if (at < 0 || !pointsTo(table, at, segment, offset)) {
             return false;
         }
         return remove(high, low, previous);
     }
 
-    private static boolean standsAt(Table current, int at, int segment, int offset) {
+    private static boolean pointsTo(SlotTable current, int at, int segment, int offset) {
         return current.segment(at) == segment && Location.offset(current.packed(at)) == offset;
     }
 
@@ -207,16 +203,16 @@ final class Stripe {
         if (shrinkIfSparse()) {
             at = table.search(high, low);
         }
-        Table current = table;
+        SlotTable current = table;
         previous.set(current.segment(at), current.packed(at));
-        closeUp(current, at);
+        shiftLeft(current, at);
         count = count - 1;
     }
 
     synchronized boolean replace(long high, int low, int segment, int offset, int newSegment, int newOffset) {
-        Table current = present();
+        SlotTable current = openTable();
         int at = current.search(high, low);
-        if (at < 0 || !standsAt(current, at, segment, offset)) {
+        if (at < 0 || !pointsTo(current, at, segment, offset)) {
             return false;
         }
         overwrite(current, at, newSegment, Location.withOffset(current.packed(at), newOffset), current.sequence(at));
@@ -224,14 +220,14 @@ final class Stripe {
     }
 
     /**
-     * Adds a record unless there is a newer one of its key; {@code order} is a {@link RecordOrder}.
+     * Adds a record unless the key has a newer one. {@code order} is a {@link RecordOrder}.
      *
-     * @param live whether this is a write, which always wins
-     * @param superseded filled with the location of the put that lost, if one did
-     * @return whether a put lost; a tombstone that loses is not reported
+     * @param live whether this is a new write, which always wins
+     * @param superseded receives the location of the superseded put, if any
+     * @return whether a put was superseded; superseded tombstones are not reported
      */
     private boolean offer(long high, int low, long order, int segment, long packed, boolean live, Location superseded) {
-        Table current = present();
+        SlotTable current = openTable();
         int at = current.search(high, low);
         if (at < 0) {
             insert(~at, high, low, segment, packed, order);
@@ -257,15 +253,15 @@ final class Stripe {
         expectedSlots = slots;
     }
 
-    /** Offers a batch of a {@link CompactFeed}. */
-    synchronized void offerAll(long[] batch, int count, Location superseded, CompactFeed.Losses losses) {
+    /** Offers a batch from a {@link CompactFeed}. */
+    synchronized void offerAll(long[] batch, int count, Location superseded, CompactFeed.SupersededListener losses) {
         if (!filling) {
             throw new IllegalStateException("the filler has finished");
         }
-        if (count > 0 && present().slots < expectedSlots) {
-            replaceTable(expectedSlots, Math.max(TableShape.tail(expectedSlots), tail()));
+        if (count > 0 && openTable().slots < expectedSlots) {
+            replaceTable(expectedSlots, Math.max(TableSizing.tail(expectedSlots), tail()));
         }
-        Table current = present();
+        SlotTable current = openTable();
         for (int i = 0; i < count; i++) {
             prefetched += current.prefetch(batch[i * CompactFeed.WORDS]);
         }
@@ -280,22 +276,22 @@ final class Stripe {
                     batch[at + 3],
                     false,
                     superseded)) {
-                losses.lost(superseded);
+                losses.onSuperseded(superseded);
             }
         }
     }
 
-    /** Drops tombstones and sequences. Readers may use the old table until the next change of a slot. */
+    /** Drops tombstones and sequences. Readers may use the old table until the next write. */
     synchronized void finishFilling() {
-        Table loaded = present();
+        SlotTable loaded = openTable();
         int live = count - tombstones;
-        boolean sparse = isRoomy(live, loaded.slots);
+        boolean sparse = isOversized(live, loaded.slots);
         if (live > 0 && tombstones == 0 && !sparse) {
             table = loaded.withoutSequences();
             loaded.retireSequences(memory);
         } else {
-            int slots = sparse ? TableShape.roomyFor(live) : loaded.slots;
-            table = live == 0 ? Table.EMPTY : loaded.copy(slots, TableShape.tail(slots), false, false, memory);
+            int slots = sparse ? TableSizing.withHeadroom(live) : loaded.slots;
+            table = live == 0 ? SlotTable.EMPTY : loaded.copy(slots, TableSizing.tail(slots), false, false, memory);
             loaded.retire(memory);
         }
         count = live;
@@ -304,41 +300,41 @@ final class Stripe {
     }
 
     synchronized void forEach(int flags, Location into, Consumer<Location> visitor) {
-        present().forEach(flags, into, visitor);
+        openTable().forEach(flags, into, visitor);
     }
 
     synchronized void close() {
-        Table last = table;
-        table = Table.CLOSED;
+        SlotTable last = table;
+        table = SlotTable.CLOSED;
         count = 0;
         tombstones = 0;
         last.retire(memory);
     }
 
-    private Table present() {
-        Table current = table;
-        if (current == Table.CLOSED) {
+    private SlotTable openTable() {
+        SlotTable current = table;
+        if (current == SlotTable.CLOSED) {
             throw closed();
         }
         return current;
     }
 
-    /** Inserts a slot before the one at {@code place}. */
+    /** Inserts a slot at {@code place}, shifting the following ones right. */
     private void insert(int place, long high, int low, int segment, long packed, long sequence) {
         int at = place;
-        if (count >= TableShape.limit(table.slots)) {
-            int slots = table.slots == 0 ? TableShape.slotsFor(1) : TableShape.next(table.slots);
-            replaceTable(slots, Math.max(TableShape.tail(slots), tail()));
+        if (count >= TableSizing.limit(table.slots)) {
+            int slots = table.slots == 0 ? TableSizing.slotsFor(1) : TableSizing.next(table.slots);
+            replaceTable(slots, Math.max(TableSizing.tail(slots), tail()));
             at = ~table.search(high, low);
         }
         int gap = table.gap(at);
-        while (gap < 0) { // the last run has filled the tail
+        while (gap < 0) { // the overflow area is full
             int longer = 2 * tail();
-            replaceTable(TableShape.slotsFor((long) table.homes + longer), longer);
+            replaceTable(TableSizing.slotsFor((long) table.homes + longer), longer);
             at = ~table.search(high, low);
             gap = table.gap(at);
         }
-        makeRoom(table, at, gap);
+        shiftRight(table, at, gap);
         beginChange();
         table.set(at, high, low, segment, packed, sequence);
         endChange();
@@ -349,75 +345,75 @@ final class Stripe {
         return table.slots - table.homes;
     }
 
-    /** Returns whether the slots may have moved. */
+    /** Shrinks a sparse table. Returns whether slots may have moved. */
     private boolean shrinkIfSparse() {
         int slots = table.slots;
         if (!isSparse(count, slots)) {
             return false;
         }
-        int fewer = TableShape.roomyFor(count);
+        int fewer = TableSizing.withHeadroom(count);
         try {
-            replaceTable(fewer, TableShape.tail(fewer));
+            replaceTable(fewer, TableSizing.tail(fewer));
         } catch (UncheckedIOException | OutOfMemoryError e) {
-            // There is no memory for a smaller table. Removals must not fail for that, for they give memory back.
+            // No memory for a smaller table. A removal must not fail for that reason, since it frees memory.
         }
         return true;
     }
 
-    /** Whether so few keys are worth a copy to a smaller table. */
+    /** Whether the table is empty enough to be worth shrinking. */
     private static boolean isSparse(int keys, int slots) {
-        return keys < slots / 3 && TableShape.roomyFor(keys) < slots;
+        return keys < slots / 3 && TableSizing.withHeadroom(keys) < slots;
     }
 
-    /** Whether a table that will not be filled further is larger than one that has grown by itself would be. */
-    private static boolean isRoomy(int keys, int slots) {
-        return keys < slots - slots / 3 && TableShape.roomyFor(keys) < slots;
+    /** Whether a fully loaded table is larger than incremental growth would have made it. */
+    private static boolean isOversized(int keys, int slots) {
+        return keys < slots - slots / 3 && TableSizing.withHeadroom(keys) < slots;
     }
 
-    /** Replaces the table by a copy of another size. Readers may use the old one until the next change of a slot. */
+    /** Replaces the table with a resized copy. Readers may use the old one until the next write. */
     private void replaceTable(int slots, int tail) {
-        Table old = table;
+        SlotTable old = table;
         table = old.copy(slots, tail, filling, true, memory);
         old.retire(memory);
     }
 
-    private void overwrite(Table current, int at, int segment, long packed, long sequence) {
+    private void overwrite(SlotTable current, int at, int segment, long packed, long sequence) {
         beginChange();
         current.setLocation(at, segment, packed, sequence);
         endChange();
     }
 
     /**
-     * Moves the slots of {@code [at, gap)} to the right by one, the last ones first. Between two pieces one slot is
-     * there twice, side by side, and every search finds what it found before, so readers are let in.
+     * Shifts the slots in {@code [at, gap)} right by one, starting from the end. Between steps one slot is duplicated
+     * and every search still succeeds, so readers can proceed.
      */
-    private void makeRoom(Table current, int at, int gap) {
+    private void shiftRight(SlotTable current, int at, int gap) {
         int until = gap;
         while (until > at) {
-            int from = Math.max(at, until - MOST_MOVED);
+            int from = Math.max(at, until - MAX_SHIFT_BYTES);
             beginChange();
-            current.move(from, until, from + TableShape.SLOT);
+            current.move(from, until, from + TableSizing.SLOT);
             endChange();
             until = from;
         }
     }
 
     /**
-     * Removes the slot {@code at}: moves those behind it to the left by one, the first ones first, up to one that is at
-     * home.
+     * Backward-shift deletion: shifts the slots after {@code at} left by one, up to the first that is empty or in its
+     * home slot.
      */
-    private void closeUp(Table current, int at) {
-        int end = current.runEnd(at + TableShape.SLOT);
-        int from = at + TableShape.SLOT;
+    private void shiftLeft(SlotTable current, int at) {
+        int end = current.runEnd(at + TableSizing.SLOT);
+        int from = at + TableSizing.SLOT;
         while (from < end) {
-            int until = Math.min(end, from + MOST_MOVED);
+            int until = Math.min(end, from + MAX_SHIFT_BYTES);
             beginChange();
-            current.move(from, until, from - TableShape.SLOT);
+            current.move(from, until, from - TableSizing.SLOT);
             endChange();
             from = until;
         }
         beginChange();
-        current.set(end - TableShape.SLOT, 0, 0, 0, 0, 0);
+        current.set(end - TableSizing.SLOT, 0, 0, 0, 0, 0);
         endChange();
     }
 
@@ -426,7 +422,7 @@ final class Stripe {
             letReadersPass();
         }
         STAMP.setOpaque(this, stamp + 1);
-        VarHandle.storeStoreFence(); // the stamp is odd before any slot changes
+        VarHandle.storeStoreFence(); // the stamp must be odd before any slot changes
     }
 
     private void endChange() {
@@ -434,7 +430,7 @@ final class Stripe {
     }
 
     private void letReadersPass() {
-        for (int i = 0; i < COURTESY && waiting != 0; i++) {
+        for (int i = 0; i < WRITER_SPINS && waiting != 0; i++) {
             Thread.onSpinWait();
         }
     }

@@ -10,18 +10,14 @@ import java.nio.ByteBuffer;
 public interface TableMemory {
 
     /**
-     * Allocates a table. The caller uses absolute indexes only.
-     *
-     * @param bytes its length, a multiple of 4,096
-     * @return a buffer of exactly that capacity, filled with zeros; any byte order; valid until {@link #retire}
+     * Allocates a zeroed table of exactly {@code bytes}, a multiple of 4,096. The buffer may have any byte order, is
+     * used with absolute access only, and stays valid until {@link #retire}.
      */
     ByteBuffer allocate(int bytes);
 
     /**
-     * Takes back a table from {@link #allocate}. The keydir does not refer to it any more, but readers that entered
-     * before may still use it: the owner frees it when all of them have left.
-     *
-     * @param table the same buffer that was returned
+     * Takes back a buffer returned by {@link #allocate}. Readers that started earlier may still be using it, so it must
+     * not be freed until they have left.
      */
     void retire(ByteBuffer table);
 }

@@ -1,10 +1,10 @@
 /**
- * The keydir: which record, in which segment, holds the newest value of each key.
+ * The keydir: the in-memory index from each key to the location of its latest record.
  *
- * <p>{@link io.stave.engine.keydir.CompactKeydir} keeps 24 bytes a key, whatever the key's length: a fingerprint of the
- * key instead of the key. {@link io.stave.engine.keydir.CompactFiller} fills one while a store is recovered. A
- * {@link io.stave.engine.keydir.KeydirMaker} stands for one kind of keydir. This package knows nothing of files: memory
- * comes from a {@link io.stave.engine.keydir.TableMemory}.
+ * <p>{@link io.stave.engine.keydir.CompactKeydir} stores a fingerprint instead of the key, so a slot takes 24 bytes
+ * regardless of key length. {@link io.stave.engine.keydir.CompactFiller} loads it during recovery, and a
+ * {@link io.stave.engine.keydir.KeydirFactory} selects the implementation. This package does no I/O and gets its memory
+ * from a {@link io.stave.engine.keydir.TableMemory}.
  */
 @NullMarked
 package io.stave.engine.keydir;

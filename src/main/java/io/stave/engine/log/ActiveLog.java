@@ -28,10 +28,10 @@ import org.agrona.CloseHelper;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of the log: the active segment, and full ones that are not sealed yet.
+ * The tail of the log: the active segment, and full segments that have not been sealed yet.
  *
- * <p>Only the leader of the write path appends and rolls; any thread may {@link #force}. Forces go from the oldest
- * unsealed segment to the newest, so that a record is never more durable than one before it (I1).
+ * <p>Only the write leader appends and rolls; any thread may call {@link #force}. Segments are fsynced from oldest to
+ * newest, so a record never becomes durable before an earlier one (I1).
  */
 public final class ActiveLog implements AutoCloseable {
 
@@ -52,12 +52,12 @@ public final class ActiveLog implements AutoCloseable {
     // Oldest first; the last one is the active segment, if there is one.
     private final CopyOnWriteArrayList<SegmentAppender> unsealed = new CopyOnWriteArrayList<>();
 
-    // The leader only.
+    // Leader only.
     private final HintBudget budget = new HintBudget();
     private @Nullable SegmentAppender active;
     private @Nullable SegmentAppender predecessor;
 
-    /** The segment that was created ahead and not needed any more when the log ended. The closing thread only. */
+    /** The preallocated segment that was still unused when the log was closed. Closing thread only. */
     private @Nullable SegmentAppender unused;
 
     public ActiveLog(WriteContext store, long segmentLength, SegmentHints hints, Sealer sealer) {
@@ -76,34 +76,33 @@ public final class ActiveLog implements AutoCloseable {
         this.events = store.events();
     }
 
-    /** The most bytes of a group, so that it fits into a segment of its own. */
+    /** The maximum size of a group in bytes, chosen so that it fits into one segment. */
     public int groupLimit() {
         return groupLimit;
     }
 
     /**
-     * Throws if the disk was full lately and still is, so that a put does not join a group in which it would make
-     * deletes fail.
+     * Throws if the disk was recently full and still is. This keeps a put out of a group where it would make deletes
+     * fail.
      */
     public void checkPut(long bytes) {
         try {
             space.checkPut(bytes);
         } catch (IOException e) {
-            throw Failures.translate("looking for space in " + directory.path(), e, health);
+            throw Failures.translate("checking free space in " + directory.path(), e, health);
         }
     }
 
-    /** As {@link DiskSpace#fullness}. The leader only. */
+    /** See {@link DiskSpace#fullness}. Leader only. */
     public double fullness() {
         return space.fullness();
     }
 
     /**
-     * Appends a group and returns the segment that it went to. A sync marker comes first if a force has made more
-     * durable than the last marker says. If the append fails, nothing of the group is left in the file, or the store is
-     * stopped.
+     * Appends a group and returns the segment it was written to. A sync marker is prepended if more has been fsynced
+     * since the last one. On failure, either the group is removed from the file or the store is stopped.
      *
-     * @param forced whether the group is to be forced next
+     * @param forced whether the group will be fsynced next
      */
     public Segment append(GroupRecords group, boolean forced) {
         SegmentAppender appender;
@@ -113,7 +112,7 @@ public final class ActiveLog implements AutoCloseable {
             appender = appenderFor(group, bytes);
             appender.reserve(bytes);
             if (space.fullness() == 0) {
-                appender.zeroAhead(bytes); // on a nearly full disk the space is for records
+                appender.zeroAhead(bytes); // a nearly full disk needs the space for records
             }
         } catch (IOException e) {
             throw failed(e);
@@ -149,20 +148,20 @@ public final class ActiveLog implements AutoCloseable {
             roll();
             return beginNext(firstSequence);
         }
-        if (!next.asked() && !current.isEmpty() && (current.halfFull() || next.behind())) {
-            // An empty segment may still be dropped, so no header may name it as the predecessor.
+        if (!next.requested() && !current.isEmpty() && (current.halfFull() || next.behind())) {
+            // An empty segment may still be dropped, so no header may name it as its predecessor.
             next.prepare(current.segment().id(), firstSequence, nextLength());
         }
         return current;
     }
 
     /**
-     * Makes a full segment longer instead of rolling, if {@code bytes} are many or the next segment is still being
-     * created, so that nobody waits for that. Returns whether they fit now.
+     * Extends a full segment instead of rolling, if the append is large or the next segment is still being created.
+     * Returns whether {@code bytes} now fit.
      */
     private boolean extend(SegmentAppender full, long bytes) {
         return full.stretch(bytes, sizing.ofGroups(bytes))
-                || (next.coming() && full.stretch(bytes, Math.min(full.longest(), sizing.most())));
+                || (next.inProgress() && full.stretch(bytes, Math.min(full.maxCapacity(), sizing.maxLength())));
     }
 
     private long nextLength() {
@@ -194,13 +193,13 @@ public final class ActiveLog implements AutoCloseable {
         return appender;
     }
 
-    /** Ends the active segment, which is sealed in the background; the next append begins another. The leader only. */
+    /** Closes the active segment for background sealing. The next append starts a new one. Leader only. */
     public void roll() {
         SegmentAppender last = active;
         if (last != null) {
             active = null;
             if (!last.isEmpty()) {
-                // An empty one is dropped, and its link is never forced.
+                // An empty segment is dropped, and its link is never synced.
                 predecessor = last;
             }
         }
@@ -208,9 +207,8 @@ public final class ActiveLog implements AutoCloseable {
     }
 
     /**
-     * Puts a sync marker at the front of a buffer if a force has made more durable than the last marker says (I4). The
-     * first marker in a segment also vouches for all earlier segments, so it is held back until these are forced to
-     * their ends.
+     * Writes a sync marker at the start of the buffer if more has been fsynced since the last one (I4). A segment's
+     * first marker also certifies all earlier segments, so it is withheld until those are fully synced.
      */
     private boolean markSynced(SegmentAppender appender, ByteBuffer buffer) {
         long forced = appender.forced();
@@ -238,7 +236,7 @@ public final class ActiveLog implements AutoCloseable {
         return true;
     }
 
-    /** Fills in the checksums, which depend on where the records will lie. */
+    /** Fills in the checksums, which depend on the records' offsets in the segment. */
     private void writeChecksums(GroupRecords group, SegmentAppender appender) {
         for (int i = 0; i < group.count(); i++) {
             int mask = RecordFormat.mask(
@@ -294,8 +292,8 @@ public final class ActiveLog implements AutoCloseable {
     }
 
     /**
-     * Appends a sync marker by itself, if a force has made more durable than the last one says and no group has come to
-     * take a marker along. It is not forced: what it says is true whether a crash leaves it or not. The leader only.
+     * Appends a standalone sync marker if more has been fsynced since the last one and no group has carried one. The
+     * marker itself is not synced: what it states is true whether or not it survives a crash. Leader only.
      */
     public void appendSyncMarker() {
         SegmentAppender appender = active;
@@ -305,13 +303,13 @@ public final class ActiveLog implements AutoCloseable {
             return;
         }
         if (!appender.fits(bytes) && !extend(appender, bytes)) {
-            roll(); // the MANIFEST will vouch for the segment instead
+            roll(); // the MANIFEST will certify the segment instead
             return;
         }
         try {
             appender.reserve(bytes);
         } catch (IOException e) {
-            return; // nothing was written, and the next group brings a marker
+            return; // nothing was written, and the next group will carry a marker
         }
         try {
             appender.store(marker.duplicate(), appender.position());
@@ -324,7 +322,7 @@ public final class ActiveLog implements AutoCloseable {
         counters.appended(bytes);
     }
 
-    /** Removes what a failed append of a marker has left (I8). Only readers in other processes miss the marker. */
+    /** Rolls back a failed marker append (I8). Only readers in other processes are affected by the missing marker. */
     private void undoSyncMarker(SegmentAppender appender, int bytes) {
         try {
             appender.undo(bytes);
@@ -333,7 +331,7 @@ public final class ActiveLog implements AutoCloseable {
         }
     }
 
-    /** Forces everything appended before the call, the oldest segment first. Stops the store if that fails. */
+    /** Fsyncs everything appended before the call, oldest segment first. A failure stops the store. */
     public void force() {
         for (SegmentAppender appender : unsealed) {
             Object begun = events.beginForce(appender.forced());
@@ -351,7 +349,7 @@ public final class ActiveLog implements AutoCloseable {
         }
     }
 
-    /** Returns how far each unsealed segment with records is forced, by id. */
+    /** Returns the synced length of each non-empty unsealed segment, by id. */
     public Map<Long, Long> forcedLengths() {
         Map<Long, Long> lengths = new HashMap<>();
         for (SegmentAppender appender : unsealed) {
@@ -363,23 +361,23 @@ public final class ActiveLog implements AutoCloseable {
         return lengths;
     }
 
-    /** Has all unsealed segments sealed, also those for which that failed before. There must be no active segment. */
-    public void sealWhatIsLeft() {
+    /** Submits all unsealed segments for sealing, including any that failed before. There must be no active segment. */
+    public void sealRemaining() {
         CompletableFuture<?> unused = sealer.seal(List.copyOf(unsealed), this::sealed);
     }
 
-    /** The segment was sealed: the MANIFEST vouches for it from now on. */
+    /** Called once a segment is sealed and the MANIFEST certifies it. */
     private void sealed(SegmentAppender appender) {
         unsealed.remove(appender);
     }
 
-    /** Rolls for the last time, and has everything sealed; the segment that was created ahead is dropped. */
+    /** Rolls for the last time and submits everything for sealing. The preallocated segment is dropped. */
     public void end() {
         unused = next.end();
         roll();
         if (unused != null) {
             unsealed.add(unused);
-            sealWhatIsLeft();
+            sealRemaining();
         }
     }
 
@@ -388,7 +386,7 @@ public final class ActiveLog implements AutoCloseable {
     public void close() {
         SegmentAppender left = unused == null ? next.end() : unused;
         if (left != null) {
-            // It was never among the live segments, so nobody else releases its mapping.
+            // It was never added to the live segments, so nothing else releases its mapping.
             left.segment().mapping().release();
             unsealed.addIfAbsent(left);
         }

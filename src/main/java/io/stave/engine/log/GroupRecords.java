@@ -4,7 +4,7 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Key;
-import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.Overlay;
 import java.lang.ref.WeakReference;
@@ -14,37 +14,37 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a {@code WriteGroup}: their bytes as they go to the file, and an index of their keys. The memory is on
- * the heap and is reused for later groups. Between groups a buffer that has grown is only weakly reachable, so a busy
- * store rarely allocates one and an idle store keeps none.
+ * The serialized records of a {@code WriteGroup}, with an index by key. The heap memory is reused for later groups.
+ * Between groups, a buffer that has grown is only weakly reachable, so a busy store rarely allocates and an idle one
+ * retains nothing.
  *
- * <p>The buffer begins with space for a sync marker. Checksums are filled in when the records are appended, because
- * they depend on the offset.
+ * <p>The buffer starts with room for a sync marker. Checksums depend on the file offset and are filled in at append
+ * time.
  *
- * <p>Guarded by the lock of the write queue while the group gathers. Nothing is added once the leader has taken the
- * group, so that it may read without the lock while others decide conditions by it.
+ * <p>Guarded by the write queue's lock while the group gathers. It is immutable once the leader has taken the group, so
+ * the leader reads it without the lock while other threads evaluate conditions against it.
  */
 public final class GroupRecords {
 
-    /** The most bytes of a buffer that writes are gathered in. */
+    /** The maximum size of a gathering buffer, in bytes. */
     public static final int CAPACITY = 1 << 20;
 
-    /** The bytes of a new buffer: small, because many groups may queue up behind a slow force. */
-    private static final int FIRST_CAPACITY = 16 * 1024;
+    /** The size of a new buffer. Small, because many groups can queue up behind a slow fsync. */
+    private static final int INITIAL_CAPACITY = 16 * 1024;
 
-    /** Where the first record begins: behind the space for a sync marker. */
+    /** Position of the first record, after the room for a sync marker. */
     public static final int FIRST = RecordFormat.HEADER_LENGTH;
 
-    /** The number of records that a new index has space for. */
-    private static final int FIRST_COUNT = 16;
+    /** The capacity of a new index, in records. */
+    private static final int INITIAL_INDEX_SIZE = 16;
 
-    /** An index of more records is replaced instead of emptied, which is faster. */
-    private static final int LONGEST_EMPTIED = 64 * 1024;
+    /** Above this many records, replacing the index is faster than clearing it. */
+    private static final int MAX_REUSED_INDEX_SIZE = 64 * 1024;
 
     /** No record. */
     static final int NONE = -1;
 
-    /** Stands in {@link #flags} for a tombstone. */
+    /** Marks a tombstone in {@link #flags}. */
     private static final byte TOMBSTONE = -1;
 
     /** The buffer in which every group starts. */
@@ -58,45 +58,44 @@ public final class GroupRecords {
     private ByteBuffer buffer;
 
     /**
-     * The same bytes for all other threads, because the leader moves the limit of {@link #buffer} while they decide
+     * A second view for all other threads, because the leader changes the limit of {@link #buffer} while they evaluate
      * conditions.
      */
     private ByteBuffer records;
 
     private int end = FIRST;
-    private final KeyRange key = new KeyRange();
+    private final KeySlice key = new KeySlice();
 
     private int count;
     private int puts;
     private long hintBytes;
     private long lastSequence;
-    private boolean severalTogether;
+    private boolean containsBatch;
     private boolean blob;
 
-    // For each record: where it begins in the buffer, its length, and the flags and fingerprint for the keydir.
+    // Per record: its position in the buffer, its length, and its keydir flags and fingerprint.
     private int[] at;
     private int[] length;
     private byte[] flags;
     private long[] high;
     private int[] low;
 
-    // A hash table with chains: the newest record of each bucket, and for each record the next one of its bucket. It
-    // holds the newest record of each key only, so that searches stay short however often one key was written.
+    // A chained hash table: the head of each bucket, and the successor of each record. It holds only the latest record
+    // of each key, so chains stay short for hot keys.
     private int[] newest;
     private int[] next;
 
-    /** Whether an {@link Overlay} uses the index, so that readers may still look into it and it must not be reused. */
     private boolean lent;
 
-    /** What to add to a position in the buffer to get the offset in the segment. */
+    /** The segment offset that corresponds to position 0 of the buffer. */
     private long segmentOffset;
 
     public GroupRecords() {
-        this(ByteBuffer.allocate(FIRST_CAPACITY).order(ByteOrder.LITTLE_ENDIAN));
+        this(ByteBuffer.allocate(INITIAL_CAPACITY).order(ByteOrder.LITTLE_ENDIAN));
     }
 
     private GroupRecords(ByteBuffer initial) {
-        int capacity = FIRST_COUNT;
+        int capacity = INITIAL_INDEX_SIZE;
         this.initial = initial;
         largest = new WeakReference<>(initial);
         largestCapacity = initial.capacity();
@@ -117,12 +116,12 @@ public final class GroupRecords {
         return buckets;
     }
 
-    /** Whether {@code bytes} more fit below {@code limit}. */
+    /** Whether {@code bytes} more fit within {@code limit}. */
     public boolean hasRoom(long bytes, int limit) {
         return end + bytes <= CAPACITY && (count == 0 || end + bytes <= limit);
     }
 
-    /** Makes space for records. If there is no memory for it, nothing has changed. */
+    /** Ensures capacity for more records. Changes nothing if allocation fails. */
     public void reserve(int bytes, int more) {
         if (end + bytes > buffer.capacity()) {
             use(largerBuffer(end + bytes).put(0, records, 0, end));
@@ -159,7 +158,7 @@ public final class GroupRecords {
         int[] longerLow = Arrays.copyOf(low, capacity);
         int[] longerNext = Arrays.copyOf(next, capacity);
         int[] emptyNewest = buckets(capacity);
-        // All or nothing: there may have been no memory for one of them.
+        // Assign only after every allocation has succeeded.
         at = longerAt;
         length = longerLength;
         flags = longerFlags;
@@ -173,7 +172,7 @@ public final class GroupRecords {
     }
 
     /**
-     * Adds a record for which there is space. If its value cannot be read, nothing was added.
+     * Adds a record, for which capacity must have been reserved. Changes nothing if its value cannot be read.
      *
      * @param continues whether the next record belongs to the same batch
      */
@@ -200,13 +199,13 @@ public final class GroupRecords {
         index(count++);
         end = recordEnd;
         puts += record.isPut() ? 1 : 0;
-        severalTogether |= continues;
+        containsBatch |= continues;
         blob |= record.kind == RecordFormat.BLOB;
         hintBytes += HintWriter.bytesFor(record.key.length(), record.expires());
         lastSequence = sequence;
     }
 
-    /** Puts record {@code i} at the front of its bucket, and removes an older one of the same key. */
+    /** Inserts record {@code i} at the head of its bucket, and unlinks any older record of the same key. */
     private void index(int i) {
         int bucket = bucket(high[i]);
         next[i] = newest[bucket];
@@ -225,26 +224,26 @@ public final class GroupRecords {
         return (int) keyHigh & (newest.length - 1);
     }
 
-    /** Assigns consecutive sequences to all records, for a large request that was copied before they were known. */
+    /** Assigns consecutive sequences to the records of a large request, which was copied before they were known. */
     public void number(long firstSequence) {
-        buffer.clear(); // an append that failed may have left its limit anywhere
+        buffer.clear(); // a failed append may have left the limit anywhere
         for (int i = 0; i < count; i++) {
             RecordFormat.putSequence(records, at[i], firstSequence + i);
         }
         lastSequence = firstSequence + count - 1;
     }
 
-    /** Returns the same memory without records, for another group. */
+    /** Returns an empty instance that reuses this memory. */
     public GroupRecords emptied() {
-        if (lent || count > LONGEST_EMPTIED) {
+        if (lent || count > MAX_REUSED_INDEX_SIZE) {
             GroupRecords fresh = new GroupRecords(initial);
             fresh.largest = largest;
             fresh.largestCapacity = largestCapacity;
             return fresh;
         }
-        if (buffer.capacity() > FIRST_CAPACITY) {
+        if (buffer.capacity() > INITIAL_CAPACITY) {
             use(initial);
-            key.at(records, 0, 0); // or it would keep the large buffer reachable
+            key.at(records, 0, 0); // otherwise it would keep the large buffer reachable
         }
         for (int i = 0; i < count; i++) {
             newest[bucket(high[i])] = NONE;
@@ -254,12 +253,12 @@ public final class GroupRecords {
         count = 0;
         puts = 0;
         hintBytes = 0;
-        severalTogether = false;
+        containsBatch = false;
         blob = false;
         return this;
     }
 
-    /** The newest record of a key, or {@link #NONE}. */
+    /** Returns the index of a key's latest record, or {@link #NONE}. */
     public int find(long keyHigh, int keyLow) {
         for (int i = newest[bucket(keyHigh)]; i != NONE; i = next[i]) {
             if (high[i] == keyHigh && low[i] == keyLow) {
@@ -270,26 +269,26 @@ public final class GroupRecords {
     }
 
     /**
-     * Returns what these records change, for readers to see all at once (I5). No merge touches the active segment, so
-     * the locations hold as long as the overlay is in place.
+     * Returns these records as an overlay, which makes them visible atomically (I5). Merges never touch the active
+     * segment, so the locations stay valid while the overlay is installed.
      *
-     * @param segment the handle of the segment that they were appended to
+     * @param segment the handle of the segment that the records were appended to
      */
     public Overlay changes(int segment) {
         lent = true;
         return (keyHigh, keyLow, into) -> {
             int i = find(keyHigh, keyLow);
             if (i == NONE) {
-                return Overlay.Answer.UNKNOWN;
+                return Overlay.Result.UNKNOWN;
             }
             if (isTombstone(i)) {
-                return Overlay.Answer.ABSENT;
+                return Overlay.Result.ABSENT;
             }
             into.segment = segment;
             into.offset = offset(i);
             into.length = length[i];
             into.flags = flags[i];
-            return Overlay.Answer.PRESENT;
+            return Overlay.Result.PRESENT;
         };
     }
 
@@ -301,9 +300,9 @@ public final class GroupRecords {
         return puts;
     }
 
-    /** Whether several of the records must become visible together. */
+    /** Whether the group contains a batch of several records, which must become visible together. */
     public boolean hasBatch() {
-        return severalTogether;
+        return containsBatch;
     }
 
     /** Whether one of the records refers to a blob. */
@@ -311,7 +310,7 @@ public final class GroupRecords {
         return blob;
     }
 
-    /** The bytes that the records add to the hint of their segment. */
+    /** The bytes that these records add to their segment's hint. */
     long hintBytes() {
         return hintBytes;
     }
@@ -320,7 +319,7 @@ public final class GroupRecords {
         return lastSequence;
     }
 
-    /** Sync marker and records. The leader moves position and limit. */
+    /** The sync marker and the records. The leader changes its position and limit. */
     public ByteBuffer buffer() {
         return buffer;
     }
@@ -335,27 +334,26 @@ public final class GroupRecords {
         return largestCapacity;
     }
 
-    /** Bytes of all records, sync marker not included. */
+    /** The total size of the records, excluding the sync marker. */
     public int bytes() {
         return end - FIRST;
     }
 
-    /** Tells at which offset of the segment position 0 of the buffer comes to lie. */
+    /** Sets the segment offset that corresponds to position 0 of the buffer. */
     void appendedAt(long offset) {
         segmentOffset = offset;
     }
 
-    /** Where record {@code i} lies in its segment. */
+    /** The offset of record {@code i} in its segment. */
     public int offset(int i) {
         return (int) (at[i] + segmentOffset);
     }
 
-    /** Where record {@code i} begins in the buffer. */
+    /** The position of record {@code i} in the buffer. */
     int at(int i) {
         return at[i];
     }
 
-    /** The length of record {@code i}. */
     public int length(int i) {
         return length[i];
     }
@@ -376,19 +374,19 @@ public final class GroupRecords {
         return RecordFormat.sequence(records, at[i]);
     }
 
-    /** When the value of record {@code i} expires, in epoch milliseconds; {@link RecordFormat#NO_EXPIRY} if never. */
+    /** The expiry of record {@code i} in epoch milliseconds, or {@link RecordFormat#NO_EXPIRY}. */
     public long expiry(int i) {
         boolean expires = (RecordFormat.flags(records, at[i]) & RecordFormat.EXPIRY) != 0;
         return expires ? RecordFormat.expiry(records, at[i]) : RecordFormat.NO_EXPIRY;
     }
 
-    /** The key of record {@code i}, valid until the next call; the leader only. */
+    /** The key of record {@code i}, valid until the next call. Leader only. */
     public Key key(int i) {
         int recordFlags = RecordFormat.flags(records, at[i]);
         return key.at(records, RecordFormat.keyOffset(at[i], recordFlags), RecordFormat.keyLength(records, at[i]));
     }
 
-    /** The blob that record {@code i} refers to, or null if it holds its value. */
+    /** The blob that record {@code i} refers to, or null if its value is inline. */
     @Nullable
     public BlobReference blob(int i) {
         if (isTombstone(i) || (flags[i] & Location.BLOB) == 0) {

@@ -7,7 +7,7 @@ import io.stave.engine.keydir.Location;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** A record that is still to be written: a put, of a value or of a reference to a blob, or a tombstone. */
+/** A record that has not been written yet: a put, a blob reference or a tombstone. */
 public abstract class NewRecord {
 
     public final KeyBytes key;
@@ -20,10 +20,10 @@ public abstract class NewRecord {
 
     final byte kind;
 
-    /** When the value expires, in epoch milliseconds; {@link RecordFormat#NO_EXPIRY} if never. */
+    /** The expiry in epoch milliseconds, or {@link RecordFormat#NO_EXPIRY}. */
     final long expiry;
 
-    /** Belongs to the caller, who may move its position: the value begins at {@link #valuePosition}. */
+    /** Owned by the caller, which may move its position. The value starts at {@link #valuePosition}. */
     final @Nullable ByteBuffer value;
 
     final int valuePosition;
@@ -40,12 +40,12 @@ public abstract class NewRecord {
         this.expiry = expiry;
     }
 
-    /** Whether the record gives the key a value, in itself or in a blob. */
+    /** Whether the record sets a value, inline or as a blob. */
     public final boolean isPut() {
         return kind != RecordFormat.TOMBSTONE;
     }
 
-    /** The bytes of the record in a segment. */
+    /** The encoded length of the record. */
     public final int recordLength() {
         return RecordFormat.length(key.length(), valueLength, expires());
     }
@@ -54,12 +54,12 @@ public abstract class NewRecord {
         return expiry != RecordFormat.NO_EXPIRY;
     }
 
-    /** The flags that the keydir keeps with the location. */
+    /** The flags that the keydir stores with the location. */
     final int locationFlags() {
         return Location.flags(expires(), kind == RecordFormat.BLOB);
     }
 
-    /** The flags of the record, without those of a batch. */
+    /** The record's flags, excluding the batch flag. */
     final int flags() {
         return expires() ? RecordFormat.EXPIRY : 0;
     }

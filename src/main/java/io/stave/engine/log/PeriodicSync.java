@@ -9,29 +9,28 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Forces the log when no writer does, on the worker {@code stave-force}.
+ * Fsyncs the log in the background, on the {@code stave-force} worker.
  *
  * <ul>
- *   <li>For {@code Durability.interval} it forces when the oldest unforced write has waited for its interval.
- *   <li>When writers are idle it forces what they wrote last, in whatever mode, and has a sync marker appended. Readers
- *       in other processes show only what a marker covers, and the next group, which would bring one, may not come for
- *       hours.
+ *   <li>For {@code Durability.interval}, it syncs when the interval of the oldest unsynced write has elapsed.
+ *   <li>When writers go idle, it syncs their last writes, in any mode, and appends a sync marker. Readers in other
+ *       processes see only what a marker covers, and the next group that would carry one may be hours away.
  * </ul>
  */
 public final class PeriodicSync {
 
     private static final long NONE = Long.MAX_VALUE;
 
-    /** Writers are idle if nothing was written between two checks, which are so far apart. */
+    /** The interval between checks. Writers are idle if nothing was written between two checks. */
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /**
-     * After so many checks, 5 seconds, writers that never pause are forced too. Without that, readers would see writes
-     * in OS mode only segment by segment.
+     * After this many checks (5 seconds), the log is synced even if writers never pause. Otherwise readers would see
+     * OS-mode writes only one segment at a time.
      */
-    static final int MOST_CHECKS = 20;
+    static final int MAX_CHECKS = 20;
 
-    // Everything is covered by a sync marker; something was written since; nothing was written since the last check.
+    // States: a sync marker covers everything; there are newer writes; there are none since the last check.
     private static final int MARKED = 0;
     private static final int WRITTEN = 1;
     private static final int IDLE = 2;
@@ -39,9 +38,9 @@ public final class PeriodicSync {
     private final ActiveLog log;
     private final Runnable appendSyncMarker;
     private final BackgroundErrorHandler health;
-    private final ChangeSignal news;
+    private final ChangeSignal changeSignal;
 
-    /** Whether to check for idle writers at all. */
+    /** Whether idle detection is enabled. */
     private volatile boolean checksIdle;
 
     private final Worker worker;
@@ -52,23 +51,23 @@ public final class PeriodicSync {
 
     private final AtomicInteger state = new AtomicInteger(MARKED);
 
-    // The worker only.
+    // Worker only.
     private long nextCheck;
     int checks;
 
-    /** {@code appendSyncMarker} has the leader append one. */
+    /** Creates the syncer. {@code appendSyncMarker} makes the write leader append a marker. */
     public PeriodicSync(ActiveLog log, Runnable appendSyncMarker, WriteContext store) {
         BackgroundErrorHandler health = store.health();
         boolean inline = store.inline();
         this.log = log;
         this.appendSyncMarker = appendSyncMarker;
         this.health = health;
-        this.news = store.news();
+        this.changeSignal = store.news();
         this.checksIdle = !inline;
         this.worker = new Worker("stave-force", health, inline, this::workWhenDue);
     }
 
-    /** Asks for a force within {@code nanos}; {@code Long.MAX_VALUE} asks for nothing. */
+    /** Requests an fsync within {@code nanos}. {@code Long.MAX_VALUE} requests none. */
     public void request(long nanos) {
         if (nanos == NONE) {
             return;
@@ -79,7 +78,7 @@ public final class PeriodicSync {
             try {
                 worker.start();
             } catch (OutOfMemoryError e) {
-                // There is no memory for the thread, so the leader forces.
+                // No memory for the thread, so the leader syncs instead.
                 deadline.set(NONE);
                 log.force();
                 return;
@@ -88,13 +87,13 @@ public final class PeriodicSync {
         }
     }
 
-    /** A group was committed. As long as writes go on this costs one read of a field. */
+    /** Records that a group was committed. Costs one volatile read under continuous writes. */
     public void appended() {
         if (state.get() != WRITTEN && state.getAndSet(WRITTEN) == MARKED && checksIdle) {
             try {
                 worker.wake();
             } catch (OutOfMemoryError e) {
-                // There is no memory for the thread. Only readers wait, and the next group tries again.
+                // No memory for the thread. This only delays readers, and the next group retries.
                 state.set(MARKED);
             }
         }
@@ -106,7 +105,7 @@ public final class PeriodicSync {
             wait = Math.min(wait, markWhenIdle());
         }
         if (wait == 0) {
-            news.changed(); // what was forced counts from now on for those who follow the store
+            changeSignal.changed(); // the synced writes are now available to the change feed
         }
         return wait;
     }
@@ -114,13 +113,13 @@ public final class PeriodicSync {
     private long forceWhenDue() {
         long due = deadline.get();
         if (due == NONE) {
-            return Worker.NOT_BEFORE_WOKEN;
+            return Worker.UNTIL_WOKEN;
         }
         long wait = due - (System.nanoTime() - origin);
         if (wait > 0) {
             return wait;
         }
-        // First, because what is appended from here on needs another force.
+        // Reset first, because later appends need another fsync.
         deadline.set(NONE);
         log.force();
         return 0;
@@ -128,7 +127,7 @@ public final class PeriodicSync {
 
     long markWhenIdle() {
         if (state.get() == MARKED) {
-            return Worker.NOT_BEFORE_WOKEN;
+            return Worker.UNTIL_WOKEN;
         }
         long now = System.nanoTime() - origin;
         if (checks == 0) {
@@ -138,7 +137,7 @@ public final class PeriodicSync {
         if (now < nextCheck) {
             return nextCheck - now;
         }
-        if (checks < MOST_CHECKS && state.compareAndSet(WRITTEN, IDLE)) {
+        if (checks < MAX_CHECKS && state.compareAndSet(WRITTEN, IDLE)) {
             nextCheck = now + CHECK_NANOS;
             checks++;
             return CHECK_NANOS;
@@ -147,24 +146,24 @@ public final class PeriodicSync {
         if (state.get() == IDLE) {
             mark();
         } else {
-            log.force(); // the next group brings the marker, for which to wait could take longer than an interval
+            log.force(); // the next group carries the marker; waiting for it here could overrun an interval
         }
         return 0;
     }
 
-    /** For tests that count forces: does not check for idle writers any more. */
+    /** Disables idle detection, for tests that count fsyncs. */
     public void neverIdle() {
         checksIdle = false;
     }
 
-    /** Forces everything, and has a sync marker appended. */
+    /** Fsyncs the log and appends a sync marker. */
     public void mark() {
-        state.set(MARKED); // first, because what is appended from here on needs another marker
+        state.set(MARKED); // first, because later appends need another marker
         log.force();
         try {
             appendSyncMarker.run();
         } catch (StaveException e) {
-            // The store was closed meanwhile, which seals everything, or has stopped, which the close has to report.
+            // Either the store was closed, which seals everything, or it has stopped, which close must report.
             health.notReported(e);
         }
     }

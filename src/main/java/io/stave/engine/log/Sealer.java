@@ -18,10 +18,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Seals full segments in the background, in the order of the log: force, hint, MANIFEST.
+ * Seals full segments in the background, in log order: fsync, write the hint, update the MANIFEST.
  *
- * <p>Durability does not depend on it: an open recovers a segment by scanning it as long as the MANIFEST does not list
- * it as sealed.
+ * <p>Durability does not depend on sealing, because recovery scans every segment that the MANIFEST does not list as
+ * sealed.
  */
 public final class Sealer {
 
@@ -34,10 +34,10 @@ public final class Sealer {
     private final Runnable afterSeal;
     private final Worker worker;
 
-    /** Why the oldest segment could not be sealed, or null. The worker only. */
+    /** Why the oldest segment could not be sealed, or null. Worker only. */
     private @Nullable StaveException failure;
 
-    /** {@code afterSeal} is run after each segment that was sealed. */
+    /** Creates a sealer that runs {@code afterSeal} after each segment. */
     public Sealer(WriteContext store, SegmentHints hints, Runnable afterSeal) {
         this.obsoleteFiles = new ObsoleteFiles(store.directory());
         this.log = new StoreLog(store.directory().path());
@@ -78,10 +78,10 @@ public final class Sealer {
     }
 
     /**
-     * Deletes files that an open has left over, and has missing hints made while there is nothing to seal. If there is
-     * no memory for the thread, both wait for the next segment.
+     * Deletes the obsolete files found during open, and rebuilds missing hints while there is nothing to seal. If the
+     * thread cannot be started, both are deferred until the next segment is sealed.
      */
-    public void tidyUp(List<String> left, List<ListedSegment> withoutHint) {
+    public void cleanUpAfterOpen(List<String> left, List<ListedSegment> withoutHint) {
         hints.addMissing(withoutHint);
         if (left.isEmpty() && withoutHint.isEmpty()) {
             return;
@@ -90,16 +90,16 @@ public final class Sealer {
             worker.execute(() -> left.forEach(obsoleteFiles::delete));
             worker.wake();
         } catch (OutOfMemoryError e) {
-            log.warn("no thread to tidy up yet: the first segment that is sealed tries again", e);
+            log.warn("could not start the cleanup thread; retrying when the first segment is sealed", e);
         }
     }
 
-    /** Stops making missing hints. */
-    public void leaveMissingHints() {
+    /** Stops rebuilding missing hints. */
+    public void stopRebuildingHints() {
         hints.end();
     }
 
-    /** Waits until all segments given so far are sealed, or one could not be; returns why not, or null. */
+    /** Waits until all submitted segments are sealed or one has failed. Returns the failure, or null. */
     @Nullable
     public StaveException await() {
         CompletableFuture<@Nullable StaveException> reached = new CompletableFuture<>();
@@ -107,7 +107,7 @@ public final class Sealer {
         return reached.join();
     }
 
-    /** Seals what is left and ends the thread. */
+    /** Seals the remaining segments and stops the thread. */
     public void close() {
         worker.close();
     }
@@ -138,8 +138,8 @@ public final class Sealer {
             if (health.failed()) {
                 return false;
             }
-            // The MANIFEST could not be installed, for lack of space perhaps. The segment stays unsealed until the next
-            // one is given, or the next recovery.
+            // The MANIFEST could not be installed, perhaps for lack of space. The segment stays unsealed until the next
+            // one is submitted, or until recovery.
             failure = e;
             health.recoverable().failed(Work.SEALS, e);
             return false;
@@ -152,7 +152,7 @@ public final class Sealer {
         appender.segment().seal(entry.digest());
     }
 
-    /** Removes a segment without records: its first append failed, or it was created ahead and never used. */
+    /** Removes an empty segment: either its first append failed, or it was preallocated and never used. */
     private void drop(SegmentAppender appender) {
         Segment segment = appender.segment();
         hints.drop(segment.id());
@@ -160,7 +160,7 @@ public final class Sealer {
         segment.drop();
         segments.remove(segment);
         segment.mapping().release();
-        boolean unused = obsoleteFiles.delete(segment.name()); // if that fails the next open does it
+        boolean unused = obsoleteFiles.delete(segment.name()); // on failure, the next open deletes it
     }
 
     private static ListedSegment entry(SegmentAppender appender) {

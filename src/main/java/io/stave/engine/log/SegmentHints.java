@@ -30,17 +30,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * The hints of the segments of the log. What goes into a hint is collected as the records are appended, which takes
- * nanoseconds a record; to read a full segment again would take a microsecond a record.
+ * Builds the hint files for log segments. Entries are collected as records are appended, which takes nanoseconds per
+ * record; rescanning the segment would take a microsecond per record.
  *
- * <p>The sealer's thread writes them, one at a time: that of each segment that is being sealed, and, while there is
- * nothing to seal, those that an open found missing.
+ * <p>The sealer thread writes the hints one at a time: one for each segment it seals and, when idle, those that were
+ * found missing at open.
  *
- * <p>A hint is advice. If writing one fails, that is logged and a later open has to read the segment; only a failed
- * force stops the store (I8).
+ * <p>Hints are optional. A failure to write one is logged, and a later open scans the segment instead. Only a failed
+ * fsync stops the store (I8).
  *
- * <p>Puts always leave disk space for missing hints. Without hints a full store could have to keep tombstones for ever,
- * because nothing tells whether an older segment has their keys.
+ * <p>Puts always leave enough disk space for missing hints. Without hints a full store might have to keep tombstones
+ * forever, because it could not tell whether older segments contain their keys.
  */
 public final class SegmentHints {
 
@@ -54,13 +54,13 @@ public final class SegmentHints {
     private final Queue<Missing> missing = new ConcurrentLinkedQueue<>();
     private volatile boolean ended;
 
-    /** Whether names of hints are still to be forced. The sealer only. */
+    /** Whether the directory needs an fsync for new hints. Sealer only. */
     private boolean namesToForce;
 
-    /** What was collected for the segments that are not sealed yet, by their ids. */
+    /** The collected entries of unsealed segments, by segment id. */
     private final Map<Long, HintBuffer> buffers = new ConcurrentHashMap<>();
 
-    /** What was collected for the active segment. The leader of the write path only. */
+    /** The collected entries of the active segment. Write leader only. */
     private HintBuffer current;
 
     public SegmentHints(WriteContext store) {
@@ -74,15 +74,15 @@ public final class SegmentHints {
         this.health = store.health();
     }
 
-    // ---- the leader of the write path
+    // ---- write leader
 
-    /** Begins to collect for the next active segment. */
+    /** Starts collecting entries for a new active segment. */
     void begin(long segmentId) {
         current = builder.newBuffer();
         buffers.put(segmentId, current);
     }
 
-    /** Collects the records of a group that was appended. */
+    /** Collects the entries of an appended group. */
     void note(GroupRecords group) {
         ByteBuffer records = group.buffer();
         for (int i = 0; i < group.count(); i++) {
@@ -101,29 +101,29 @@ public final class SegmentHints {
         }
     }
 
-    /** Notes that a later record of the active segment replaces the one at {@code offset} there. */
+    /** Marks the record at {@code offset} as overwritten by a later one in the active segment. */
     public void supersede(int offset) {
         current.supersede(offset);
     }
 
-    /** Returns what was collected for a segment, or an empty buffer; the caller closes it. */
+    /** Removes and returns a segment's buffer, or an empty one. The caller must close it. */
     private HintBuffer take(long segmentId) {
         HintBuffer taken = buffers.remove(segmentId);
         return taken == null ? builder.emptyBuffer() : taken;
     }
 
-    /** Frees what was collected for segments that were not sealed. */
+    /** Frees the buffers of segments that were never sealed. */
     void close() {
         buffers.values().forEach(HintBuffer::close);
         buffers.clear();
     }
 
-    // ---- the sealer
+    // ---- sealer
 
-    /** A segment without a hint, and about how many records it has. */
+    /** A segment without a hint, and its estimated record count. */
     private record Missing(ListedSegment listed, Segment segment, long records) {}
 
-    /** Work whose failure does no harm. */
+    /** An operation whose failure is harmless. */
     private interface Attempt {
         void run() throws IOException;
     }
@@ -144,26 +144,27 @@ public final class SegmentHints {
     /**
      * Writes the hint of a segment that is being sealed.
      *
-     * @param bytes the most bytes that it takes
+     * @param bytes an upper bound on the hint's size
      */
     void make(ListedSegment sealed, long bytes) {
         try (HintBuffer noted = take(sealed.id())) {
             attempt(() -> {
                 if (!space.makeRoomForHint(bytes)) {
-                    throw new NoSpaceException(HintFile.name(sealed.id()), "what is left is kept for merges");
+                    throw new NoSpaceException(
+                            HintFile.name(sealed.id()), "the remaining space is reserved for merges");
                 }
-                // The log gives each record the next sequence.
+                // Sequences in the log are consecutive.
                 builder.buildOfLog(sealed, sealed.maxSequence() - sealed.minSequence() + 1, noted);
             });
         }
     }
 
-    /** Frees what was collected for a segment that is dropped. */
+    /** Frees the buffer of a dropped segment. */
     void drop(long segmentId) {
         take(segmentId).close();
     }
 
-    /** Queues segments without a hint. Damaged ones are left out, since no hint can be made of them. */
+    /** Queues segments that lack a hint. Damaged ones are skipped, since no hint can be built for them. */
     void addMissing(List<ListedSegment> withoutHint) {
         for (ListedSegment listed : withoutHint) {
             Segment segment = segments.get((int) listed.id());
@@ -177,20 +178,20 @@ public final class SegmentHints {
         }
     }
 
-    /** Writes the next missing hint; returns when to call again, as the duty of a {@link Worker} does. */
+    /** Writes the next missing hint. Returns the delay until the next call, like any {@link Worker} duty. */
     long makeNextMissing() {
         if (ended || health.failed()) {
-            return Worker.NOT_BEFORE_WOKEN;
+            return Worker.UNTIL_WOKEN;
         }
         Missing next = missing.poll();
         if (next == null) {
             forceNames();
-            return Worker.NOT_BEFORE_WOKEN;
+            return Worker.UNTIL_WOKEN;
         }
         if (isLive(next)) {
             makeMissing(next);
             if (!isLive(next)) {
-                // A merge has replaced the segment, and perhaps deleted its files before the hint was there.
+                // A merge has replaced the segment, and may have deleted its files before the hint was created.
                 boolean unused =
                         obsoleteFiles.delete(HintFile.name(next.listed().id()));
             }
@@ -204,7 +205,7 @@ public final class SegmentHints {
         } catch (StaveException e) {
             health.notReported(e);
         } finally {
-            next.segment().hintEnded();
+            next.segment().clearPendingHint();
         }
     }
 
@@ -212,19 +213,23 @@ public final class SegmentHints {
         ListedSegment segment = next.listed();
         try {
             if (!space.makeRoomForMissingHint(next.segment().hintBytes())) {
-                throw new NoSpaceException(HintFile.name(segment.id()), "what is left is kept for merges and deletes");
+                throw new NoSpaceException(
+                        HintFile.name(segment.id()), "the remaining space is reserved for merges and deletes");
             }
             namesToForce |= builder.build(segment, next.records(), () -> ended);
         } catch (ForceFailedException e) {
             throw e;
         } catch (IOException e) {
-            if (isLive(next)) { // else a merge has taken the file away
+            if (isLive(next)) { // otherwise a merge has deleted the file
                 throw e;
             }
         }
     }
 
-    /** Forces the names of all missing hints together: if a power cut takes them before, they are made again. */
+    /**
+     * Fsyncs the directory once for all rebuilt hints. Any that are lost to a power failure before then are rebuilt
+     * again.
+     */
     private void forceNames() {
         if (namesToForce) {
             namesToForce = false;
@@ -233,7 +238,7 @@ public final class SegmentHints {
             } catch (IOException e) {
                 health.fail(e);
             } catch (OutOfMemoryError e) {
-                log.debug("the names of hints stay unforced", e);
+                log.debug("could not fsync the directory after writing hints", e);
             }
         }
     }
@@ -242,7 +247,7 @@ public final class SegmentHints {
         return segments.get(missing.segment().handle()) != null;
     }
 
-    /** Stops writing missing hints; the next open finds those that are left. */
+    /** Stops rebuilding missing hints. The next open picks up the rest. */
     void end() {
         ended = true;
     }

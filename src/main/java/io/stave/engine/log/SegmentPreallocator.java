@@ -16,14 +16,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the next segment in the background while the active one still has space.
+ * Creates the next segment in the background while the active one still has room.
  *
- * <p>To create a segment takes four forces, one after the other: of its header, its name, the MANIFEST that lists it,
- * and the name of the MANIFEST. If it were created when it is needed, all writers would wait for them.
+ * <p>Creating a segment takes four sequential fsyncs: its header, the directory, the MANIFEST that lists it, and the
+ * directory again. Doing that on demand would stall all writers.
  *
- * <p>A segment that is listed and was never used holds only its header, and the next recovery drops it.
+ * <p>A listed segment that was never used contains only its header, and recovery drops it.
  *
- * <p>Used by the leader of the write path, and after it by the thread that ends the log.
+ * <p>Used by the write leader, and afterwards by the thread that closes the log.
  */
 final class SegmentPreallocator {
 
@@ -34,7 +34,7 @@ final class SegmentPreallocator {
     private final Consumer<Mapping> retire;
     private final Worker worker;
 
-    /** The next segment, which may still be being created; completed with null if that failed. */
+    /** The next segment, possibly still being created. Completes with null if creation fails. */
     private @Nullable CompletableFuture<@Nullable SegmentAppender> next;
 
     private boolean behind;
@@ -45,35 +45,35 @@ final class SegmentPreallocator {
         this.manifestEditor = store.manifestEditor();
         this.health = store.health();
         this.retire = store.retire();
-        this.worker = store.worker("stave-roll", () -> Worker.NOT_BEFORE_WOKEN);
+        this.worker = store.worker("stave-roll", () -> Worker.UNTIL_WOKEN);
     }
 
     /**
-     * Whether a segment was once needed before it was ready. Then the next one is asked for as soon as the active one
-     * is begun.
+     * Whether a segment was ever needed before it was ready. If so, the next one is requested as soon as the active one
+     * is started.
      */
     boolean behind() {
         return behind;
     }
 
-    /** Whether the next segment was asked for, ready or not. */
-    boolean asked() {
+    /** Whether the next segment has been requested. */
+    boolean requested() {
         return next != null;
     }
 
-    /** Whether the next segment was asked for and is not ready yet. */
-    boolean coming() {
+    /** Whether the next segment has been requested but is not ready yet. */
+    boolean inProgress() {
         boolean coming = next != null && !next.isDone();
         behind |= coming;
         return coming;
     }
 
     /**
-     * Has the next segment created in the background.
+     * Starts creating the next segment in the background.
      *
      * @param predecessor the id of the active segment
-     * @param baseSequence a lower bound of all sequences to come
-     * @param capacity how long the segment may get, about
+     * @param baseSequence a lower bound on all future sequences
+     * @param capacity the approximate maximum length of the segment
      */
     void prepare(long predecessor, long baseSequence, long capacity) {
         CompletableFuture<@Nullable SegmentAppender> created = new CompletableFuture<>();
@@ -81,14 +81,14 @@ final class SegmentPreallocator {
         try {
             worker.execute(() -> createAhead(created, predecessor, baseSequence, capacity));
         } catch (OutOfMemoryError e) {
-            // There is no memory for the thread. If the task runs later, it finds that nobody waits for it.
+            // No memory for the thread. If the task runs later, it finds the future already completed.
             boolean unused = created.complete(null);
         }
     }
 
     /**
-     * Returns the next segment: the one that was prepared, or one that is created now. It stays the next one until
-     * {@link #used}.
+     * Returns the next segment, creating it now if none was prepared. Returns the same one until {@link #used} is
+     * called.
      */
     SegmentAppender get(long predecessor, long baseSequence, long capacity) throws IOException {
         SegmentAppender prepared = next == null ? null : await(next);
@@ -106,12 +106,12 @@ final class SegmentPreallocator {
         return made.join();
     }
 
-    /** The next segment has become the active one. */
+    /** Records that the next segment has become active. */
     void used() {
         next = null;
     }
 
-    /** Ends the worker; returns the segment that was created and not used, or null. */
+    /** Stops the worker and returns the unused preallocated segment, or null. */
     @Nullable
     SegmentAppender end() {
         worker.close();
@@ -120,13 +120,13 @@ final class SegmentPreallocator {
         return unused;
     }
 
-    /** Creates a segment, and completes {@code created} whatever happens, because the leader may wait for it. */
+    /** Creates a segment. Always completes {@code created}, because the leader may be waiting for it. */
     private void createAhead(
             CompletableFuture<@Nullable SegmentAppender> created, long predecessor, long baseSequence, long capacity) {
         SegmentAppender appender = null;
         try {
             if (!created.isDone() && !health.failed()) {
-                appender = createOrNot(predecessor, baseSequence, capacity);
+                appender = tryCreate(predecessor, baseSequence, capacity);
             }
         } finally {
             boolean unused = created.complete(appender);
@@ -134,10 +134,10 @@ final class SegmentPreallocator {
     }
 
     /**
-     * Returns null if a segment could not be created; that is tried again when it is needed. A failed force stops the
-     * store, which the next write reports.
+     * Returns null on failure; creation is retried when the segment is needed. A failed fsync stops the store, which
+     * the next write reports.
      */
-    private @Nullable SegmentAppender createOrNot(long predecessor, long baseSequence, long capacity) {
+    private @Nullable SegmentAppender tryCreate(long predecessor, long baseSequence, long capacity) {
         try {
             return create(predecessor, baseSequence, capacity);
         } catch (IOException e) {
@@ -150,12 +150,12 @@ final class SegmentPreallocator {
 
     private void failedAhead(StaveException e) {
         health.notReported(e);
-        log.debug("the next segment was not created ahead", e);
+        log.debug("could not preallocate the next segment", e);
     }
 
     /**
-     * Creates a segment. Its file and name are forced before the MANIFEST lists it, so a listed segment that is missing
-     * is always corruption.
+     * Creates a segment. The file and directory are fsynced before the MANIFEST lists it, so a listed segment that is
+     * missing always indicates corruption.
      */
     private SegmentAppender create(long predecessor, long baseSequence, long capacity) throws IOException {
         long id = manifestEditor.newFileId();
@@ -172,8 +172,8 @@ final class SegmentPreallocator {
     }
 
     /**
-     * Removes a segment that could not be listed; if that fails too, the next open does it. If the store has stopped,
-     * the file stays, because the MANIFEST that lists it may be in place after all.
+     * Deletes a segment that could not be listed, or leaves that to the next open. If the store has stopped, the file
+     * is kept, because the new MANIFEST may have been installed after all.
      */
     private void abandon(SegmentAppender created, Exception cause) {
         try {

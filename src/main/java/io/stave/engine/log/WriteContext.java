@@ -20,12 +20,12 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * What the log, the write path and merges have in common. Thread-safe.
+ * The components shared by the log, the write path and merges. Thread-safe.
  *
  * @param health stops the store when a failure makes writing unsafe (I8)
- * @param retire takes a mapping that was replaced, and releases it when its readers have left
- * @param news wakes those who follow the changes of the store
- * @param inline whether background work runs on the threads of the callers, which makes a simulation deterministic
+ * @param retire releases a replaced mapping once its readers are done
+ * @param news wakes change feed cursors
+ * @param inline whether background work runs on the calling threads, for deterministic simulation
  */
 public record WriteContext(
         StoreDirectory directory,
@@ -45,7 +45,7 @@ public record WriteContext(
         ChangeSignal news,
         boolean inline) {
 
-    /** Creates a background thread, which starts with its first task; {@code duty} as for every {@link Worker}. */
+    /** Creates a {@link Worker}, whose thread starts on first use. */
     public Worker worker(String name, LongSupplier duty) {
         return new Worker(name, health, inline, duty);
     }

@@ -26,32 +26,28 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Merges in the background as the policy says, on the worker {@code stave-merge}.
+ * Runs merges in the background according to the merge policy, on the {@code stave-merge} worker.
  *
- * <p>It is woken when a segment was sealed, when enough bytes have become garbage, and when something is due. Each time
- * it plans, carries out one round, and plans again, until nothing is worth a round. Planning looks at the figures of
- * each segment.
+ * <p>It wakes when a segment is sealed, when enough garbage has accumulated, or when a timer is due. It then alternates
+ * between planning from the segment statistics and running one round, until nothing is worth merging.
  *
- * <p>A merge that fails changes nothing and does not stop the store, unless a force failed. A segment that cannot be
- * read is left out for a while, and the others are merged. After any other failure the next attempt waits, longer each
- * time.
+ * <p>A failed merge changes nothing and does not stop the store, unless an fsync failed. An unreadable segment is
+ * excluded for a while and the others are merged. Any other failure is retried with exponential backoff.
  *
- * <p>Fields that are not volatile belong to the worker, or to the leader of the write path where it says so.
+ * <p>Non-volatile fields are confined to the worker, or to the write leader where noted.
  */
 public final class BackgroundMerge {
 
-    /**
-     * The most threads for one round: as many as there are processors, but more than four do not make a disk faster.
-     */
-    private static final int MOST_THREADS = Math.min(4, Runtime.getRuntime().availableProcessors());
+    /** The maximum number of threads per round. More than four do not increase disk throughput. */
+    private static final int MAX_THREADS = Math.min(4, Runtime.getRuntime().availableProcessors());
 
-    private static final long FIRST_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
-    private static final long LONGEST_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
-    private static final long FIRST_REFUSAL_NANOS = TimeUnit.MINUTES.toNanos(1);
-    private static final long LONGEST_REFUSAL_NANOS = TimeUnit.HOURS.toNanos(1);
+    private static final long MIN_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_BACKOFF_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long MIN_EXCLUSION_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long MAX_EXCLUSION_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    /** The worker is woken each time garbage has grown by this part of a new segment's length. */
-    private static final int WAKES = 8;
+    /** The worker is woken each time garbage grows by 1/N of a new segment's length. */
+    private static final int WAKES_PER_SEGMENT = 8;
 
     private final Merger merger;
     private final MergeInputs inputs;
@@ -67,24 +63,24 @@ public final class BackgroundMerge {
     private final boolean inline;
     private final StoreLog log;
 
-    private final Map<Long, Refusal> refusals = new HashMap<>();
+    private final Map<Long, TemporaryExclusion> exclusions = new HashMap<>();
     private List<Long> withoutGain = List.of();
-    private int mostThreads = MOST_THREADS;
+    private int maxThreads = MAX_THREADS;
     private int lastThreads = 1;
     private long wait;
     private long waitUntil;
 
-    /** The bytes that must become garbage before the worker is woken. */
+    /** The bytes of new garbage that wake the worker. */
     private volatile long wakeAfter;
 
-    /** Bytes that have become garbage since the worker was woken. The leader only. */
+    /** Bytes of garbage since the worker was last woken. Leader only. */
     private long garbage;
 
-    /** For callers that wait until a merge has made space. */
-    private final Looks looks = new Looks();
+    /** Lets callers wait for a merge to free space. */
+    private final Passes passes = new Passes();
 
-    /** Counts how often the worker has looked for something to merge. Guarded by itself. */
-    private static final class Looks {
+    /** Counts the worker's planning passes. Guarded by its own monitor. */
+    private static final class Passes {
         private long begun;
         private long ended;
         private long madeRoom;
@@ -110,14 +106,14 @@ public final class BackgroundMerge {
         }
     }
 
-    /** Why and until when a segment is left out. */
-    private record Refusal(String reason, long nanos, long until) {}
+    /** Why and until when a segment is excluded from merging. */
+    private record TemporaryExclusion(String reason, long nanos, long until) {}
 
     /**
-     * Creates it; nothing runs before {@link #start} or {@link #wake}.
+     * Creates an instance that does nothing until {@link #start} or {@link #wake}.
      *
-     * @param store if it runs inline, only a test calls {@link #work}
-     * @param sweeper run before planning; returns the nanoseconds after which it wants to run again
+     * @param store the shared components; if they run inline, only tests call {@link #work}
+     * @param sweeper run before planning; returns the delay in nanoseconds until its next run
      */
     public BackgroundMerge(
             WriteContext store,
@@ -141,10 +137,10 @@ public final class BackgroundMerge {
         this.inline = store.inline();
         this.log = new StoreLog(store.directory().path());
         this.worker = store.worker("stave-merge", this::work);
-        this.wakeAfter = sizing.now() / WAKES;
+        this.wakeAfter = sizing.now() / WAKES_PER_SEGMENT;
     }
 
-    /** Wakes the worker if there is something to merge already. */
+    /** Wakes the worker if there is already something to merge. */
     public void start() {
         try {
             if (policy.isAutomatic()) {
@@ -155,24 +151,24 @@ public final class BackgroundMerge {
                 }
             }
         } catch (IOException e) {
-            // The free space is unknown. It is asked for again when there is something to merge.
-            log.debug("nothing was planned at the open", e);
+            // The free space is unknown. It is queried again when there is something to merge.
+            log.debug("could not plan a merge at open", e);
         }
     }
 
-    /** Has the worker look soon for something to merge. Any thread. */
+    /** Schedules a planning pass. Thread-safe. */
     public void wake() {
         if (policy.isAutomatic()) {
             wakeToSweep();
         }
     }
 
-    /** Has the worker look soon for expired values, even if merges are not automatic. Any thread. */
+    /** Schedules a sweep for expired values, even under the manual policy. Thread-safe. */
     public void wakeToSweep() {
         boolean unused = wakeWorker();
     }
 
-    /** Returns whether there is a worker that will look. */
+    /** Returns whether a worker was woken. */
     private boolean wakeWorker() {
         if (inline) {
             return false;
@@ -181,29 +177,28 @@ public final class BackgroundMerge {
             worker.wake();
             return true;
         } catch (OutOfMemoryError e) {
-            // There is no memory for the thread; the next call tries again.
+            // No memory for the thread; the next call retries.
             health.recoverable().failed(Work.MERGES, e);
             return false;
         }
     }
 
     /**
-     * Has the worker look for something to merge, and waits until a round has made space. Returns false if none did,
-     * because there is no garbage, merging fails, or merges are not automatic. Any thread that holds no lock and does
-     * not lead.
+     * Triggers a planning pass and waits for a round to free space. Returns false if none did: there is no garbage,
+     * merging fails, or the policy is manual. The caller must hold no lock and must not be the write leader.
      */
     public boolean awaitRoom() {
         if (!policy.isAutomatic() || worker.isCurrentThread()) {
             return false;
         }
         boolean interrupted = false;
-        synchronized (looks) {
-            long before = looks.madeRoom;
-            long next = looks.begun + 1; // one that is running may have planned before there was any garbage
+        synchronized (passes) {
+            long before = passes.madeRoom;
+            long next = passes.begun + 1; // a running pass may have planned before the garbage existed
             boolean runs = wakeWorker();
-            while (runs && !looks.closed && looks.ended < next && looks.madeRoom == before) {
+            while (runs && !passes.closed && passes.ended < next && passes.madeRoom == before) {
                 try {
-                    looks.wait();
+                    passes.wait();
                 } catch (InterruptedException e) {
                     interrupted = true;
                 }
@@ -211,11 +206,11 @@ public final class BackgroundMerge {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
-            return looks.madeRoom != before;
+            return passes.madeRoom != before;
         }
     }
 
-    /** {@code bytes} have become garbage. The leader of the write path only. */
+    /** Records that {@code bytes} have become garbage. Write leader only. */
     public void garbage(long bytes) {
         garbage += bytes;
         if (garbage >= wakeAfter) {
@@ -224,27 +219,27 @@ public final class BackgroundMerge {
         }
     }
 
-    /** Ends the worker. The merger must be closed before, which ends a running round. */
+    /** Stops the worker. Close the merger first, to cancel a running round. */
     public void close() {
         controller.suspend();
         worker.close();
-        looks.close();
+        passes.close();
     }
 
-    /** Does what is due, one round at most; returns the nanoseconds after which to call again. */
+    /** Sweeps and runs at most one round. Returns the delay in nanoseconds until the next call. */
     long work() {
-        looks.begin();
+        passes.begin();
         try {
-            return lookAndMerge();
+            return sweepAndMerge();
         } finally {
-            looks.end();
+            passes.end();
         }
     }
 
-    private long lookAndMerge() {
+    private long sweepAndMerge() {
         if (merger.closed() || health.failed()) {
             controller.suspend();
-            return Worker.NOT_BEFORE_WOKEN;
+            return Worker.UNTIL_WOKEN;
         }
         long left = waitUntil - clock.nanos();
         if (wait > 0 && left > 0) {
@@ -256,14 +251,14 @@ public final class BackgroundMerge {
             health.recoverable().succeeded(Work.MERGES);
             return again;
         } catch (StoreClosedException e) {
-            return Worker.NOT_BEFORE_WOKEN;
+            return Worker.UNTIL_WOKEN;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
             health.notReported(e);
             if (e instanceof OutOfMemoryError && lastThreads > 1) {
-                // Each thread takes memory, a multiple of the longest value. From now on one thread merges.
-                mostThreads = 1;
+                // Each thread needs a multiple of the longest value in memory. Use a single thread from now on.
+                maxThreads = 1;
                 lastThreads = 1;
-                log.debug("merging by several threads takes more memory than there is", e);
+                log.debug("not enough memory to merge on several threads", e);
                 return 0;
             }
             controller.suspend();
@@ -273,17 +268,17 @@ public final class BackgroundMerge {
 
     private long failed(Throwable failure) {
         health.recoverable().failed(Work.MERGES, failure);
-        wait = Math.min(LONGEST_WAIT_NANOS, Math.max(FIRST_WAIT_NANOS, 2 * wait));
+        wait = Math.min(MAX_BACKOFF_NANOS, Math.max(MIN_BACKOFF_NANOS, 2 * wait));
         waitUntil = clock.nanos() + wait;
         return wait;
     }
 
     private long mergeOrWait() throws IOException {
         if (!policy.isAutomatic()) {
-            return Worker.NOT_BEFORE_WOKEN;
+            return Worker.UNTIL_WOKEN;
         }
-        wakeAfter = sizing.now() / WAKES;
-        long closedFor = untilOpen();
+        wakeAfter = sizing.now() / WAKES_PER_SEGMENT;
+        long closedFor = untilWindowOpens();
         if (closedFor > 0 && inputs.pressure() == DiskPressure.NONE) {
             controller.suspend();
             return closedFor;
@@ -291,33 +286,31 @@ public final class BackgroundMerge {
         int threads = threads();
         MergePlan plan = choose(threads);
         if (!plan.isEmpty() && plan.segmentIds().equals(withoutGain)) {
-            // The last round promised a gain and had none: leaves these segments out for a while.
-            withoutGain.forEach(id -> refuse(id, "a merge of it gained nothing lately"));
+            // The last round was expected to reclaim space but did not, so exclude these segments for a while.
+            withoutGain.forEach(id -> exclude(id, "a recent merge of it gained nothing"));
             plan = choose(threads);
         }
         controller.planned(!plan.isEmpty());
         if (plan.isEmpty()) {
-            return nextRefusalEnds();
+            return untilNextExclusionEnds();
         }
         lastThreads = threads;
         MergeCounters unused = round(plan, threads);
         return 0;
     }
 
-    /**
-     * One thread, or several while writers are being slowed down. If disk space is short, it is enough for one only.
-     */
+    /** Uses several threads while writers are throttled, unless disk space is too low for more than one. */
     private int threads() throws IOException {
-        return !inline && controller.engaged() && inputs.pressure() == DiskPressure.NONE ? mostThreads : 1;
+        return !inline && controller.engaged() && inputs.pressure() == DiskPressure.NONE ? maxThreads : 1;
     }
 
-    /** Carries out a plan; called from elsewhere only by tests. */
+    /** Executes a plan. Visible for testing. */
     MergeCounters round(MergePlan plan, int threads) {
         MergeCounters counters = merger.round(plan, limiter, threads);
         withoutGain = List.copyOf(counters.withoutGain);
-        counters.unreadable.forEach(id -> refuse(id, "it could not be read lately"));
+        counters.unreadable.forEach(id -> exclude(id, "it could not be read recently"));
         if (counters.bytesReclaimed() > 0) {
-            looks.madeRoom();
+            passes.madeRoom();
         }
         controller.reclaimed(counters.bytesReclaimed(), counters.nanos());
         return counters;
@@ -327,42 +320,42 @@ public final class BackgroundMerge {
     MergePlan choose(int threads) throws IOException {
         long now = clock.nanos();
         return inputs.forBackground(policy, threads, id -> {
-            Refusal refusal = refusals.get(id);
+            TemporaryExclusion refusal = exclusions.get(id);
             return refusal == null || refusal.until - now <= 0 ? null : refusal.reason;
         });
     }
 
-    private void refuse(long id, String reason) {
-        Refusal before = refusals.get(id);
-        long nanos = before == null ? FIRST_REFUSAL_NANOS : Math.min(LONGEST_REFUSAL_NANOS, 2 * before.nanos);
-        refusals.put(id, new Refusal(reason, nanos, clock.nanos() + nanos));
+    private void exclude(long id, String reason) {
+        TemporaryExclusion before = exclusions.get(id);
+        long nanos = before == null ? MIN_EXCLUSION_NANOS : Math.min(MAX_EXCLUSION_NANOS, 2 * before.nanos);
+        exclusions.put(id, new TemporaryExclusion(reason, nanos, clock.nanos() + nanos));
     }
 
-    /** Returns the time until a segment may be merged again, and forgets refusals that ended long ago. */
-    private long nextRefusalEnds() {
-        long next = Worker.NOT_BEFORE_WOKEN;
-        for (Iterator<Refusal> all = refusals.values().iterator(); all.hasNext(); ) {
+    /** Returns the time until the next exclusion ends, and forgets those that ended long ago. */
+    private long untilNextExclusionEnds() {
+        long next = Worker.UNTIL_WOKEN;
+        for (Iterator<TemporaryExclusion> all = exclusions.values().iterator(); all.hasNext(); ) {
             long left = all.next().until - clock.nanos();
             if (left > 0) {
                 next = Math.min(next, left);
-            } else if (left < -2 * LONGEST_REFUSAL_NANOS) {
+            } else if (left < -2 * MAX_EXCLUSION_NANOS) {
                 all.remove();
             }
         }
         return next;
     }
 
-    /** Returns the nanoseconds until the hours begin in which the policy allows merges; 0 if they have begun. */
-    private long untilOpen() {
+    /** Returns the nanoseconds until the merge window opens, or 0 if it is open. */
+    private long untilWindowOpens() {
         LocalTime from = policy.from();
         LocalTime until = policy.until();
         if (from == null || until == null) {
             return 0;
         }
-        return untilOpen(from, until, LocalTime.ofInstant(wallClock.instant(), ZoneId.systemDefault()));
+        return untilWindowOpens(from, until, LocalTime.ofInstant(wallClock.instant(), ZoneId.systemDefault()));
     }
 
-    static long untilOpen(LocalTime from, LocalTime until, LocalTime now) {
+    static long untilWindowOpens(LocalTime from, LocalTime until, LocalTime now) {
         boolean open = from.isBefore(until)
                 ? !now.isBefore(from) && now.isBefore(until)
                 : !now.isBefore(from) || now.isBefore(until);

@@ -9,22 +9,21 @@ import java.nio.ByteBuffer;
 import java.util.function.IntToLongFunction;
 
 /**
- * Reads the keydir slots of the next records of a walk ahead, so that the processor waits for many reads of memory
- * together and not for one after the other.
+ * Prefetches the keydir slots of the next records in a scan, so that their cache misses overlap.
  *
- * <p>The records ahead are not verified yet, and may not exist. Their headers only choose which memory is read. Not
- * thread-safe.
+ * <p>The records ahead are unverified and may not exist, but their headers only determine which memory is prefetched.
+ * Not thread-safe.
  */
 final class KeyPrefetcher {
 
     private final KeyHash hash;
     private final Prefetch prefetch;
     private final Fingerprint fingerprint = new Fingerprint();
-    private final long[] highs = new long[ReadPath.PREFETCHED_TOGETHER];
+    private final long[] highs = new long[ReadPath.PREFETCH_BATCH];
     private long until;
-    private long prefetched; // so that the reads are not optimized away
+    private long prefetched; // keeps the loads from being optimized away
 
-    /** Reads the slots of some keys, as {@link ReadPath#prefetch}. */
+    /** Prefetches the slots of several keys, like {@link ReadPath#prefetch}. */
     interface Prefetch {
         long keys(int count, IntToLongFunction highs);
     }
@@ -34,12 +33,12 @@ final class KeyPrefetcher {
         this.prefetch = prefetch;
     }
 
-    /** Begins a walk over another segment. */
+    /** Starts the scan of a new segment. */
     void begin() {
         until = 0;
     }
 
-    /** Tells that the walk has come to this record. */
+    /** Called when the scan reaches this record. */
     void at(RecordCursor record) {
         if (record.offset() >= until) {
             int end = prefetch(record.buffer(), record.position());
@@ -47,7 +46,7 @@ final class KeyPrefetcher {
         }
     }
 
-    /** Prefetches the keys of the records from {@code at} on; returns where they end. */
+    /** Prefetches the keys of the records starting at {@code at}, and returns where those records end. */
     private int prefetch(ByteBuffer buffer, int at) {
         int count = 0;
         int next = at;
@@ -57,7 +56,7 @@ final class KeyPrefetcher {
             int valueLength = RecordFormat.valueLength(buffer, next);
             long sequence = RecordFormat.sequence(buffer, next);
             int key = RecordFormat.keyOffset(next, flags);
-            if (!RecordFormat.legal(RecordFormat.kind(buffer, next), flags, sequence, keyLength, valueLength)
+            if (!RecordFormat.isValid(RecordFormat.kind(buffer, next), flags, sequence, keyLength, valueLength)
                     || buffer.capacity() - key < keyLength) {
                 break;
             }

@@ -11,7 +11,7 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.write.KeydirUpdater;
@@ -21,14 +21,14 @@ import java.util.Set;
 import java.util.function.LongConsumer;
 
 /**
- * Points the keydir at the copies that a merge has made, but only if it still points at the original (I7).
+ * Repoints the keydir to a merge's copies, for keys that still point to the originals (I7).
  *
- * <p>Takes keys and offsets from the hint of a copy, which is much shorter, or reads the copy if the hint does not have
- * each record. Keys are looked up in small batches, prefetched together. Not thread-safe.
+ * <p>Keys and offsets come from the output's hint, which is much smaller than the segment, or from the segment itself
+ * if the hint does not list every record. Keys are looked up in small, prefetched batches. Not thread-safe.
  */
 final class LocationUpdater {
 
-    private static final int TOGETHER = ReadPath.PREFETCHED_TOGETHER;
+    private static final int BATCH_SIZE = ReadPath.PREFETCH_BATCH;
 
     private final StoreDirectory directory;
     private final KeyHash hash;
@@ -39,18 +39,18 @@ final class LocationUpdater {
 
     private final Fingerprint fingerprint = new Fingerprint();
     private final Location location = new Location();
-    private final KeyRange key = new KeyRange();
+    private final KeySlice key = new KeySlice();
 
-    // The current batch: fingerprints, the offsets of the copies, where each key ends in the buffer below.
-    private final long[] highs = new long[TOGETHER];
-    private final int[] lows = new int[TOGETHER];
-    private final int[] offsets = new int[TOGETHER];
-    private final int[] ends = new int[TOGETHER];
+    // The current batch: fingerprints, offsets of the copies, and the end of each key in the buffer below.
+    private final long[] highs = new long[BATCH_SIZE];
+    private final int[] lows = new int[BATCH_SIZE];
+    private final int[] offsets = new int[BATCH_SIZE];
+    private final int[] ends = new int[BATCH_SIZE];
     private ByteBuffer keys = ByteBuffer.allocate(1024);
     private int waiting;
-    private long prefetched; // so that the reads are not optimized away
+    private long prefetched; // keeps the loads from being optimized away
 
-    /** {@code inputs} are the handles of the segments that were merged. */
+    /** {@code inputs} are the handles of the merged segments. */
     LocationUpdater(MergeContext context, Set<Integer> inputs) {
         this.directory = context.store().directory();
         this.hash = context.store().hash();
@@ -60,14 +60,14 @@ final class LocationUpdater {
         this.moved = context.moved();
     }
 
-    /** Points the keydir at the live records of a copy, and counts the tombstones and expiries of the copy. */
-    void to(Segment copy, MergeOutput.Made made) throws IOException {
+    /** Repoints the keydir to the live records of an output, and accounts for its tombstones and expiries. */
+    void repoint(Segment copy, MergeOutput.Finished made) throws IOException {
         if (!made.distinctKeys() || !byHint(copy, made.records())) {
             byRecords(copy);
         }
     }
 
-    /** Returns false if the hint lacks records: it lists only the newest one of each key. */
+    /** Returns false if the hint is incomplete, since it lists only the latest record of each key. */
     private boolean byHint(Segment copy, long records) {
         try (HintReader hint = HintReader.open(directory, copy.storeId(), copy.id(), copy.length(), copy.digest())) {
             if (hint.entries() != records) {
@@ -76,7 +76,7 @@ final class LocationUpdater {
             hint.read(entry -> {
                 add(copy, entry.buffer(), entry.keyPosition(), entry.keyLength(), entry.offset());
                 if (entry.hasExpiry()) {
-                    copy.expires(entry.expiry());
+                    copy.registerExpiry(entry.expiry());
                 }
             });
             moveAll(copy);
@@ -87,7 +87,9 @@ final class LocationUpdater {
         }
     }
 
-    /** Reads the copy through its mapping. The merge is committed, so it must not need a file descriptor any more. */
+    /**
+     * Scans the output through its mapping. The merge is already committed, so this must not need a file descriptor.
+     */
     private void byRecords(Segment copy) throws IOException {
         try (ReadableFile file = new MappedFile(copy.name(), copy.mapping())) {
             SegmentHeader header = SegmentHeader.read(file, copy.storeId(), copy.id());
@@ -98,7 +100,7 @@ final class LocationUpdater {
                 }
                 add(copy, record.buffer(), record.keyPosition(), record.keyLength(), (int) record.offset());
                 if (record.hasExpiry()) {
-                    copy.expires(record.expiry());
+                    copy.registerExpiry(record.expiry());
                 }
             });
             if (result.end() != copy.length()) {
@@ -121,7 +123,7 @@ final class LocationUpdater {
         offsets[waiting] = offset;
         ends[waiting] = at + keyLength;
         waiting++;
-        if (waiting == TOGETHER) {
+        if (waiting == BATCH_SIZE) {
             moveAll(copy);
         }
     }
@@ -132,8 +134,7 @@ final class LocationUpdater {
         for (int i = 0; i < waiting; i++) {
             key.at(keys, at, ends[i] - at);
             at = ends[i];
-            // The inputs hold one live record of a key and never get another: if the keydir points into them, it points
-            // at the original.
+            // The inputs hold one live record per key and never gain another, so a location in them is the original.
             if (reads.findPublished(highs[i], lows[i], key, location) && inputs.contains(location.segment)) {
                 keydirUpdater.move(highs[i], lows[i], key, location, copy, offsets[i]);
             }

@@ -11,27 +11,29 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the inputs of {@code Stave.merge} from the figures of the segments; {@link MergePicker} chooses for the
- * background.
+ * Selects the inputs of {@code Stave.merge} from the segment statistics. {@link MergePicker} does the same for
+ * background merges.
  *
- * <p>A segment is an input if it has garbage, or tombstones that can probably go. Those can if every segment with older
- * records is an input too or has no garbage: without garbage it holds live records only, and no tombstone hides a live
- * record. The merge itself decides whether a tombstone really goes (I6).
+ * <p>A segment is selected if it has garbage, or tombstones that can probably be dropped. They can if every segment
+ * with older records is either also an input or free of garbage: such a segment holds only live records, and a
+ * tombstone never shadows a live record. The merge itself makes the final decision on each tombstone (I6).
  */
 public final class ManualMergePicker {
 
-    static final String DAMAGED = "damaged: it stays as it is until it is repaired";
+    static final String DAMAGED = "damaged: left unchanged until it is repaired";
     static final String NOTHING = "nothing to reclaim";
 
     private ManualMergePicker() {}
 
     /**
-     * A segment as {@link MergePicker} and this class see it.
+     * A segment as seen by the merge pickers.
      *
-     * @param tombstonesJudged whether a merge has kept its tombstones, and no older segment was merged since
-     * @param tombstonesDue whether its tombstones were never judged, or enough was reclaimed since to judge them again
-     * @param tombstonesKept whether its tombstones are kept for those who follow the store
-     * @param refused why the background leaves it out for a while, or null
+     * @param tombstonesJudged whether a merge has evaluated and kept its tombstones, and no older segment has been
+     *     merged since
+     * @param tombstonesDue whether its tombstones were never evaluated, or enough has been reclaimed to re-evaluate
+     *     them
+     * @param tombstonesKept whether its tombstones are retained for the change feed
+     * @param refused why background merges currently exclude it, or null
      */
     record Candidate(
             SegmentStats stats,
@@ -40,7 +42,7 @@ public final class ManualMergePicker {
             boolean tombstonesKept,
             @Nullable String refused) {
 
-        /** Without anybody who follows the store. */
+        /** Creates a candidate without tombstone retention. */
         Candidate(SegmentStats stats, boolean tombstonesJudged, boolean tombstonesDue, @Nullable String refused) {
             this(stats, tombstonesJudged, tombstonesDue, false, refused);
         }
@@ -50,7 +52,7 @@ public final class ManualMergePicker {
         }
     }
 
-    /** Returns the plan over all segments of a store that nobody has merged since it was opened. */
+    /** Plans a merge of all segments of a store that has not been merged since it was opened. */
     public static MergePlan plan(List<SegmentStats> segments) {
         return plan(
                 segments.stream()
@@ -60,7 +62,7 @@ public final class ManualMergePicker {
     }
 
     /**
-     * Returns the plan over the chosen segments, or over all.
+     * Plans a merge of the chosen segments, or of all if {@code chosen} is null.
      *
      * @throws IllegalArgumentException if a chosen segment does not exist
      */

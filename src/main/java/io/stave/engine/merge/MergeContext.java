@@ -7,12 +7,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * What all threads of a round share. Thread-safe.
+ * The state shared by all threads of a merge round. Thread-safe.
  *
- * @param now values that expire until then are dropped, in epoch milliseconds
- * @param keepBehind deletes and expired values with a larger sequence are kept for those who follow the store
- * @param cancelled whether the round must end at its next record
- * @param moved takes the number of bytes read or written; now and then 0, while something else is done
+ * @param now values that expire at or before this time, in epoch milliseconds, are dropped
+ * @param keepBehind deletes and expired values with a higher sequence are retained for the change feed
+ * @param cancelled whether the round must stop at its next record
+ * @param moved receives the number of bytes read or written, and occasionally 0 during other work
  */
 record MergeContext(
         WriteContext store,

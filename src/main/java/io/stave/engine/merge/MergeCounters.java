@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The sums over all rounds of a merge. */
+/** Totals over all rounds of a merge. */
 final class MergeCounters {
 
     private long started = System.nanoTime();
@@ -15,13 +15,13 @@ final class MergeCounters {
     final List<Long> inputs = new ArrayList<>();
     final List<Long> outputs = new ArrayList<>();
 
-    /** Inputs with a record that does not verify. */
+    /** Inputs with a corrupt record. */
     final List<Long> damaged = new ArrayList<>();
 
     /** Inputs that could not be read. */
     final List<Long> unreadable = new ArrayList<>();
 
-    /** Inputs of rounds that would have gained nothing, and were not committed. */
+    /** Inputs of rounds that were not committed because they would have reclaimed nothing. */
     final List<Long> withoutGain = new ArrayList<>();
 
     private long bytesRead;
@@ -31,7 +31,7 @@ final class MergeCounters {
     private long tombstonesKept;
     private long tombstonesDropped;
 
-    /** Starts to measure the time: a merge may have waited for another one. */
+    /** Restarts the timer, since the merge may have waited for another one. */
     void begin() {
         started = System.nanoTime();
     }
@@ -51,7 +51,7 @@ final class MergeCounters {
         tombstonesDropped += round.tombstonesDropped();
     }
 
-    /** By how many bytes the segments of the store became shorter. */
+    /** The reduction in total segment size, in bytes. */
     long bytesReclaimed() {
         return bytesRead - bytesWritten;
     }

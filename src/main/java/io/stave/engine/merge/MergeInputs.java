@@ -22,8 +22,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes the present figures of the segments to {@link MergePicker} and {@link ManualMergePicker}, and turns their
- * plans into segments, round by round.
+ * Feeds the current segment statistics to {@link MergePicker} and {@link ManualMergePicker}, and splits their plans
+ * into rounds.
  */
 public final class MergeInputs {
 
@@ -46,41 +46,42 @@ public final class MergeInputs {
         this.retention = retention;
     }
 
-    /** Plans a merge of these segments, or of all. */
-    MergePlan planByHand(@Nullable Collection<Long> chosen) {
+    /** Plans a manual merge of the chosen segments, or of all if {@code chosen} is null. */
+    MergePlan planManual(@Nullable Collection<Long> chosen) {
         return ManualMergePicker.plan(candidates(id -> null), chosen);
     }
 
     /**
-     * Plans a round of the background.
+     * Plans a background round.
      *
-     * @param threads how many may work on it
-     * @param refused why a segment is left out for a while, or null
+     * @param threads the number of threads that may work on it
+     * @param refused returns why a segment is currently excluded, or null
      */
     MergePlan forBackground(MergePolicy policy, int threads, LongFunction<@Nullable String> refused)
             throws IOException {
         return MergePicker.next(
                 candidates(refused),
-                new MergePicker.Terms(policy, sizing.few(), sizing.now(), threads, space.roomForCopies(), pressure()));
+                new MergePicker.Parameters(
+                        policy, sizing.minGarbage(), sizing.now(), threads, space.roomForCopies(), pressure()));
     }
 
     /**
-     * Returns what the disk has too little space for, if a merge can help. While files of earlier inputs are still in
-     * use it cannot: its copies take space, and theirs is not free yet.
+     * Returns the disk pressure, provided that a merge can relieve it. It cannot while the inputs of earlier rounds are
+     * still in use: its output would take space, and theirs has not been freed yet.
      */
     DiskPressure pressure() throws IOException {
         return segments.all().size() == segments.list().size() ? space.pressure() : DiskPressure.NONE;
     }
 
     private List<ManualMergePicker.Candidate> candidates(LongFunction<@Nullable String> refused) {
-        long keepBehind = keepBehind();
+        long keepBehind = retainAfter();
         List<ManualMergePicker.Candidate> candidates = new ArrayList<>();
         for (Segment segment : segments.list()) {
-            // A few of them may be older. They go when the newest record of the segment is old enough too.
+            // Some tombstones may be older, but they are kept until the segment's newest record is old enough too.
             boolean kept = segment.maxSequence() > keepBehind;
             candidates.add(new ManualMergePicker.Candidate(
                     segment.stats(),
-                    segment.tombstonesJudged(),
+                    segment.tombstonesEvaluated(),
                     segment.tombstonesDue() && !kept,
                     kept,
                     refused.apply(segment.id())));
@@ -89,25 +90,25 @@ public final class MergeInputs {
     }
 
     /**
-     * Returns the sequence behind which deletes are kept now for those who follow the store. While the disk is nearly
-     * full, none are.
+     * Returns the sequence after which deletes are retained for the change feed. None are while the disk is nearly
+     * full.
      */
-    long keepBehind() {
+    long retainAfter() {
         long newest =
                 segments.list().stream().mapToLong(Segment::maxSequence).max().orElse(0);
-        long behind = retention.keepBehind(newest);
-        return behind < newest && diskIsShort() ? Long.MAX_VALUE : behind;
+        long behind = retention.retainAfter(newest);
+        return behind < newest && diskIsLow() ? Long.MAX_VALUE : behind;
     }
 
-    private boolean diskIsShort() {
+    private boolean diskIsLow() {
         try {
             return pressure() != DiskPressure.NONE;
         } catch (IOException e) {
-            return false; // nobody knows, and whoever needs the space finds out
+            return false; // unknown; the operation that needs the space will find out
         }
     }
 
-    /** Returns the inputs of a plan that are still there and sealed, the oldest first, in a new list. */
+    /** Returns a new list of the plan's inputs that still exist and are sealed, oldest first. */
     List<Segment> of(MergePlan plan) {
         Set<Long> ids = plan.inputs().stream().map(SegmentStats::id).collect(Collectors.toSet());
         return segments.list().stream()
@@ -117,21 +118,21 @@ public final class MergeInputs {
     }
 
     /**
-     * Returns the oldest inputs whose live bytes fit into half of the free space, at least one. If space is short,
+     * Returns the oldest inputs whose live bytes fit into half of the free space, and at least one. If space is low,
      * those with the fewest live bytes come first.
      */
     List<Segment> nextRound(List<Segment> inputs) throws IOException {
         long budget = space.roomForCopies() / 2;
-        if (MergeSpace.mostToCopy(inputs.get(0)) > budget) {
-            // Waits until the inputs of earlier rounds are deleted. If that is not enough, the cheapest come first.
+        if (MergeSpace.maxBytesToCopy(inputs.get(0)) > budget) {
+            // Wait for the inputs of earlier rounds to be deleted, then take the cheapest first.
             reclaimer.await();
             budget = space.roomForCopies() / 2;
-            inputs.sort(Comparator.comparingLong(MergeSpace::mostToCopy));
+            inputs.sort(Comparator.comparingLong(MergeSpace::maxBytesToCopy));
         }
         List<Segment> round = new ArrayList<>();
         long bytes = 0;
         for (Segment input : inputs) {
-            bytes += MergeSpace.mostToCopy(input);
+            bytes += MergeSpace.maxBytesToCopy(input);
             if (!round.isEmpty() && bytes > budget) {
                 break;
             }

@@ -21,20 +21,19 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * One round: copies what must survive of some sealed segments into new ones. That is live records, and tombstones that
- * may still hide something; an expired put may leave a tombstone too. The outputs are forced and have hints, but no
- * MANIFEST lists them yet, and {@link #discard} deletes them.
+ * One merge round: copies the surviving records of some sealed segments into new ones. Survivors are live records and
+ * tombstones that may still shadow something; an expired put may also become a tombstone. The outputs are fsynced and
+ * have hints, but are not in the MANIFEST yet, and {@link #discard} deletes them.
  *
- * <p>{@linkplain MergeWorker Workers} do the copying: one as a rule, several on threads of their own while writers are
- * being slowed down.
+ * <p>A single {@link MergeWorker} normally does the copying. Several run in parallel while writers are throttled.
  */
 final class MergeJob {
 
-    /** The name of the threads beside {@code stave-merge}. */
+    /** The name of the helper threads. */
     private static final String THREAD = "stave-merge-helper";
 
-    /** With several threads an output may be longer by this part, because some get more to copy than others. */
-    private static final int UNEVEN = 3;
+    /** With several threads an output may be 1/N longer, because the work is not split evenly. */
+    private static final int IMBALANCE_DIVISOR = 3;
 
     private final MergeContext context;
     private final List<Segment> inputs;
@@ -42,29 +41,29 @@ final class MergeJob {
     private final int threads;
 
     /**
-     * The most bytes of an output: at least the length of the longest input, which a long batch may have stretched.
-     * Splitting that would only cost another header.
+     * The maximum length of an output. It is at least that of the longest input, which a large batch may have extended;
+     * splitting that would only cost another header.
      */
     private final long outputLength;
 
     /**
-     * The inputs whose tombstones the rule considers. At first those that are known to have any: what a hint does not
-     * list is found only by copying.
+     * The inputs whose tombstones the rule considers. Initially those known to have any: tombstones that a hint omits
+     * are discovered only while copying.
      */
     private final Set<Segment> shown = ConcurrentHashMap.newKeySet();
 
     private TombstoneRule tombstones;
     private List<MergeWorker> workers = List.of();
 
-    /** Whether a worker has failed, so that the others stop. */
+    /** Set when a worker fails, to stop the others. */
     private volatile boolean broken;
 
     /**
      * Creates a round.
      *
-     * @param live the segments of the store
-     * @param segmentLength the usual length of a new segment, in bytes
-     * @param threads the most threads to work on it
+     * @param live all segments of the store
+     * @param segmentLength the target length of a new segment, in bytes
+     * @param threads the maximum number of threads
      */
     MergeJob(MergeContext context, List<Segment> inputs, List<Segment> live, long segmentLength, int threads) {
         this.context = context;
@@ -72,7 +71,7 @@ final class MergeJob {
         this.live = live;
         this.threads = Math.min(threads, inputs.size());
         long longest = inputs.stream().mapToLong(Segment::length).reduce(segmentLength, Math::max);
-        this.outputLength = this.threads == 1 ? longest : longest + longest / UNEVEN;
+        this.outputLength = this.threads == 1 ? longest : longest + longest / IMBALANCE_DIVISOR;
         this.tombstones = newRule();
         inputs.stream().filter(MergeJob::mayHoldShadows).forEach(shown::add);
     }
@@ -83,15 +82,15 @@ final class MergeJob {
     }
 
     private static boolean mayHoldShadows(Segment input) {
-        return input.tombstoneBytes() > 0 || input.holdsExpiries();
+        return input.tombstoneBytes() > 0 || input.hasExpiries();
     }
 
-    /** How the MANIFEST is to list the outputs. */
+    /** The MANIFEST entries of the outputs. */
     List<ListedSegment> outputs() {
-        return made().stream().map(MergeOutput.Made::listed).toList();
+        return made().stream().map(MergeOutput.Finished::listed).toList();
     }
 
-    private List<MergeOutput.Made> made() {
+    private List<MergeOutput.Finished> made() {
         return workers.stream().flatMap(worker -> worker.outputs().stream()).toList();
     }
 
@@ -111,7 +110,7 @@ final class MergeJob {
         return sum(worker -> worker.tombstonesDropped);
     }
 
-    /** The largest sequence of a delete or an expired value that nothing stands for any more; 0 if there is none. */
+    /** The highest sequence of a delete or expired value that was dropped without a trace, or 0. */
     long newestDropped() {
         return workers.stream().mapToLong(worker -> worker.newestDropped).max().orElse(0);
     }
@@ -121,20 +120,22 @@ final class MergeJob {
     }
 
     /**
-     * Copies. If that fails the outputs are of no use: tombstones may have been dropped because all inputs were to go.
+     * Copies the surviving records. After a failure the outputs are unusable, because tombstones may have been dropped
+     * on the assumption that all inputs would be deleted.
      *
-     * @throws UnmergeableSegmentException if an input must be left out
+     * @throws UnmergeableSegmentException if an input must be excluded
      */
     void copy() throws IOException {
         int before;
         do {
             startOver();
             before = shown.size();
-            // The tombstones are judged together, before anything is copied.
-            workers.get(0).show(inputs.stream().filter(shown::contains).toList());
-            tombstones.judge();
+            // Evaluate all tombstones together before copying anything.
+            workers.get(0)
+                    .collectTombstones(inputs.stream().filter(shown::contains).toList());
+            tombstones.evaluate();
             onThreads(MergeWorker::copy);
-            // Starts over if an input turned out to have tombstones: its hint does not list replaced ones.
+            // Start over if another input turned out to have tombstones: hints omit superseded ones.
         } while (shown.size() > before);
         onThreads(MergeWorker::finish);
     }
@@ -143,7 +144,7 @@ final class MergeJob {
         try {
             Parallel.forEach(THREAD, workers, threads, worker -> run(worker, task));
         } catch (IOException | RuntimeException | Error e) {
-            // The failures of the other threads reach no caller.
+            // The other threads' failures never reach a caller.
             for (Throwable other : e.getSuppressed()) {
                 context.store().health().notReported(other);
             }
@@ -157,13 +158,13 @@ final class MergeJob {
             task.run(worker);
             done = true;
         } catch (ForceFailedException e) {
-            context.store().health().fail(e); // whatever another thread has met first (I8)
+            context.store().health().fail(e); // even if another thread failed first (I8)
             throw e;
         } catch (CancellationException e) {
             if (!broken) {
                 throw e;
             }
-            // The round ends with the failure of the other thread.
+            // The round fails with the other thread's exception.
         } finally {
             if (!done) {
                 broken = true;
@@ -171,10 +172,10 @@ final class MergeJob {
         }
     }
 
-    /** Discards what was copied, if anything, and distributes the inputs to new workers. */
+    /** Discards any output so far and distributes the inputs to new workers. */
     private void startOver() throws IOException {
         if (!workers.isEmpty()) {
-            close(); // first, for it may wait for the disk
+            close(); // first, because it may block on the disk
             context.store().space().round().abandon(this::discard);
             context.store().space().round().begin(inputs);
             tombstones = newRule();
@@ -184,14 +185,11 @@ final class MergeJob {
                 .toList();
     }
 
-    /**
-     * Distributes the inputs so that each thread has about as much to copy: the largest first, always to the thread
-     * that has least.
-     */
+    /** Balances the inputs across threads: largest first, each to the least loaded thread. */
     private List<Share> shares() {
         List<Share> shares = Stream.generate(Share::new).limit(threads).toList();
         inputs.stream()
-                .sorted(Comparator.comparingLong(MergeSpace::mostToCopy).reversed())
+                .sorted(Comparator.comparingLong(MergeSpace::maxBytesToCopy).reversed())
                 .forEach(input -> Collections.min(shares, Comparator.comparingLong(share -> share.bytes))
                         .add(input));
         return shares;
@@ -204,26 +202,25 @@ final class MergeJob {
 
         void add(Segment input) {
             inputs.add(input);
-            bytes += MergeSpace.mostToCopy(input);
+            bytes += MergeSpace.maxBytesToCopy(input);
         }
     }
 
     /**
-     * Whether all tombstones that were kept have been judged, so that judging them again soon would be in vain. Some
-     * may not have been: those written in place of puts that expired, or were swept or deleted, after the rule had
-     * judged.
+     * Whether every kept tombstone was evaluated, so that re-evaluating soon would be pointless. The exceptions are
+     * tombstones written for puts that expired, or were swept or deleted, after the rule ran.
      */
-    boolean tombstonesJudged() {
+    boolean tombstonesEvaluated() {
         return tombstones.complete() && tombstonesKept() <= tombstones.kept();
     }
 
-    /** Points the keydir at the copies, which are the outputs in their order. */
+    /** Repoints the keydir to {@code copies}, which are the outputs in order. */
     void repoint(List<Segment> copies) throws IOException {
-        List<MergeOutput.Made> made = made();
+        List<MergeOutput.Finished> made = made();
         Set<Integer> handles = inputs.stream().map(Segment::handle).collect(Collectors.toSet());
         Parallel.forEach(THREAD, IntStream.range(0, copies.size()).boxed().toList(), threads, i -> new LocationUpdater(
                         context, handles)
-                .to(copies.get(i), made.get(i)));
+                .repoint(copies.get(i), made.get(i)));
     }
 
     /** Closes outputs that are still open. */
@@ -241,7 +238,7 @@ final class MergeJob {
         }
     }
 
-    /** Deletes the outputs of a round that will not be committed, as far as possible. */
+    /** Deletes the outputs of an abandoned round, on a best-effort basis. */
     void discard() throws IOException {
         close();
         IOException failure = null;

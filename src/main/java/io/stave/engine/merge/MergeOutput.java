@@ -12,7 +12,7 @@ import io.stave.engine.segments.SegmentWriter;
 import java.io.Closeable;
 import java.io.IOException;
 
-/** Writes one output segment of a merge, and collects the entries of its hint. Not thread-safe. */
+/** Writes one output segment of a merge and collects its hint entries. Not thread-safe. */
 final class MergeOutput implements Closeable {
 
     private final SegmentWriter segment;
@@ -24,14 +24,14 @@ final class MergeOutput implements Closeable {
     /**
      * A finished output.
      *
-     * @param listed how the MANIFEST is to list it
-     * @param hintBytes the bytes that its records take in a hint, or a little more
-     * @param records how many it has
-     * @param distinctKeys whether each record certainly has a key of its own: a key has one live record in all inputs,
-     *     but may have tombstones beside it
-     * @param hint the entries of its hint; the caller closes it
+     * @param listed its MANIFEST entry
+     * @param hintBytes an upper bound on the size of its hint entries
+     * @param records its record count
+     * @param distinctKeys whether all keys are known to be distinct. A key has only one live record among the inputs,
+     *     but may also have tombstones
+     * @param hint its hint entries, which the caller must close
      */
-    record Made(ListedSegment listed, long hintBytes, long records, boolean distinctKeys, HintBuffer hint) {}
+    record Finished(ListedSegment listed, long hintBytes, long records, boolean distinctKeys, HintBuffer hint) {}
 
     private MergeOutput(SegmentWriter segment, HintBuffer hint) {
         this.segment = segment;
@@ -41,8 +41,8 @@ final class MergeOutput implements Closeable {
     /**
      * Creates the file.
      *
-     * @param expected how long it is likely to get
-     * @param hint collects the entries of the hint
+     * @param expected its expected length
+     * @param hint receives the hint entries
      */
     static MergeOutput create(
             StoreDirectory directory, StoreId storeId, long id, long expected, DiskSpace space, HintBuffer hint)
@@ -56,7 +56,6 @@ final class MergeOutput implements Closeable {
         return new MergeOutput(SegmentWriter.create(directory, storeId, id, expected, output), hint);
     }
 
-    /** The bytes so far. */
     long length() {
         return segment.length();
     }
@@ -67,16 +66,14 @@ final class MergeOutput implements Closeable {
         addToHint(record, record.kind(), record.flags(), record.length());
     }
 
-    /**
-     * Appends a tombstone with the key and sequence of a verified record in place of that record. It is never longer.
-     */
+    /** Replaces a verified record with a tombstone of the same key and sequence, which is never longer. */
     void appendTombstone(RecordCursor record) throws IOException {
         distinctKeys = false;
         segment.appendTombstone(record.buffer(), record.keyPosition(), record.keyLength(), record.sequence());
         addToHint(record, RecordFormat.TOMBSTONE, 0, RecordFormat.length(record.keyLength(), 0, false));
     }
 
-    /** Collects the hint entry of the record that was appended last, which took {@code length} bytes. */
+    /** Adds the hint entry for the last appended record, which took {@code length} bytes. */
     private void addToHint(RecordCursor record, int kind, int flags, int length) {
         hint.add(
                 kind,
@@ -92,9 +89,9 @@ final class MergeOutput implements Closeable {
         hintBytes += HintWriter.bytesFor(record.keyLength(), record.hasExpiry());
     }
 
-    /** Writes what is left and forces the file. */
-    Made finish() throws IOException {
-        return new Made(segment.finish(), hintBytes, records, distinctKeys, hint);
+    /** Flushes and fsyncs the file. */
+    Finished finish() throws IOException {
+        return new Finished(segment.finish(), hintBytes, records, distinctKeys, hint);
     }
 
     @Override

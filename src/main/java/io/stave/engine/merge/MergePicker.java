@@ -16,61 +16,60 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses what the background merges next, by the policy: the inputs of one round, or nothing. It only looks at
- * figures.
+ * Selects the inputs of the next background merge round, based only on the policy and the segment statistics.
  *
- * <p>The gain of a segment is its garbage. Its tombstones count too, once those of all segments that are due to be
- * judged pass a quarter of the dead ratio. A sealed segment is wanted
+ * <p>A segment's gain is its garbage. Its tombstones count too, once all tombstones due for evaluation together exceed
+ * a quarter of the dead ratio. A sealed segment qualifies if:
  *
  * <ul>
- *   <li>if all segments together have reached a limit of the policy, and it has at least the average share of garbage;
- *   <li>if it has reached a limit by itself;
- *   <li>if puts are about to be refused, and it has a quarter of the dead ratio;
- *   <li>if deletes are about to be refused, and it has any gain.
+ *   <li>the store has reached a policy threshold and the segment has at least the average ratio of garbage;
+ *   <li>the segment has reached a per-segment threshold;
+ *   <li>puts are about to be rejected and it has a quarter of the dead ratio; or
+ *   <li>deletes are about to be rejected and it has any gain.
  * </ul>
  *
- * The segment with the largest share to gain comes first. Others follow as long as what is copied fits into one new
- * segment, or into one for each thread. So a round never copies more for each byte gained than the average segment
- * would need, and rounds come to an end: each makes the store shorter, or finds that tombstones must stay, which are
- * then not due for a while. Only if no segment is wanted, many small ones are merged into one.
+ * <p>Segments are taken in order of gain ratio while the output fits into one new segment per thread. A round therefore
+ * never copies more per reclaimed byte than the average segment would require. Merging terminates because each round
+ * either shrinks the store or finds that its tombstones must stay, after which they are not due for a while. Small
+ * segments are merged into one only if no segment qualifies.
  */
 final class MergePicker {
 
-    /** A round must gain this part of a new segment's length, for the sake of its forces. */
-    private static final int LEAST_GAIN = 16;
+    /** A round must reclaim 1/N of a new segment's length to justify its fsyncs. */
+    private static final int MIN_GAIN_DIVISOR = 16;
 
-    /** The same when the disk is nearly full. */
-    private static final int LEAST_URGENT_GAIN = 64;
+    /** The same limit when the disk is nearly full. */
+    private static final int MIN_URGENT_GAIN_DIVISOR = 64;
 
-    /** The part of the dead ratio from which tombstones, and segments on a full disk, count. */
+    /** Tombstones, and segments on a full disk, qualify at 1/N of the dead ratio. */
     private static final int QUARTER = 4;
 
     private static final long SMALL = 256 << 10;
     private static final int SMALL_SHARE = 64;
 
     /**
-     * With more segments than this, all below a quarter of the usual length count as small. A backup each minute ends
-     * one each time, and the system allows a process some ten thousand mappings.
+     * Above this many segments, any below a quarter of the target length counts as small. A backup every minute seals a
+     * segment each time, and the OS limits a process to some tens of thousands of mappings.
      */
-    private static final int MANY = 1_000;
+    private static final int MANY_SEGMENTS = 1_000;
 
-    private final Terms terms;
+    private final Parameters terms;
     private final List<Exclusion> excluded = new ArrayList<>();
     private final List<Input> inputs = new ArrayList<>();
     private long total;
 
     /**
-     * What the choice depends on beside the segments.
+     * The parameters of the selection, other than the segments.
      *
-     * @param few garbage up to so many bytes is not worth a merge
-     * @param length the usual length of a new segment, in bytes
-     * @param threads how many such segments a round may copy into at the same time
-     * @param room the bytes that may be copied
-     * @param pressure what the disk has too little space for
+     * @param few the minimum garbage worth merging, in bytes
+     * @param length the target length of a new segment, in bytes
+     * @param threads the number of outputs that a round may write in parallel
+     * @param room the bytes available for output
+     * @param pressure the current disk pressure
      */
-    record Terms(MergePolicy policy, long few, long length, int threads, long room, DiskPressure pressure) {}
+    record Parameters(MergePolicy policy, long few, long length, int threads, long room, DiskPressure pressure) {}
 
-    /** A segment that can be merged, and the bytes that this would gain. */
+    /** A mergeable segment and the bytes that merging it would reclaim. */
     private record Input(SegmentStats stats, long gain) {
         double share() {
             return (double) gain / stats.length();
@@ -81,19 +80,19 @@ final class MergePicker {
         }
 
         /**
-         * The most bytes that may have to be copied: tombstones may have to stay, and expired records may leave one.
+         * An upper bound on the bytes to copy: tombstones may have to stay, and expired records may become tombstones.
          */
         long most() {
             return stats.length() - stats.deadBytes() + stats.expiredBytes() - SegmentHeader.LENGTH;
         }
     }
 
-    private MergePicker(Terms terms) {
+    private MergePicker(Parameters terms) {
         this.terms = terms;
     }
 
-    /** Returns what to merge now, and why the other segments are left out; empty if nothing is worth a round. */
-    static MergePlan next(List<Candidate> segments, Terms terms) {
+    /** Returns the next round and the reasons for excluding the other segments. Empty if nothing is worth merging. */
+    static MergePlan next(List<Candidate> segments, Parameters terms) {
         return new MergePicker(terms).choose(segments);
     }
 
@@ -152,7 +151,7 @@ final class MergePicker {
         long gain = inputs.stream().mapToLong(Input::gain).sum();
         double average = (double) gain / total;
         double least = Double.MAX_VALUE;
-        if (gain > 0 && gain >= GarbageThreshold.ofMerging(policy, total, terms.few)) {
+        if (gain > 0 && gain >= GarbageThreshold.forMerging(policy, total, terms.few)) {
             least = average;
         }
         if (terms.pressure != DiskPressure.NONE) {
@@ -167,21 +166,18 @@ final class MergePicker {
                 worth += input.gain;
             }
         }
-        return worth >= enough() ? wanted : List.of();
+        return worth >= minGain() ? wanted : List.of();
     }
 
-    private long enough() {
+    private long minGain() {
         return switch (terms.pressure) {
-            case NONE -> terms.length / LEAST_GAIN;
-            case OF_PUTS -> terms.length / LEAST_URGENT_GAIN;
+            case NONE -> terms.length / MIN_GAIN_DIVISOR;
+            case OF_PUTS -> terms.length / MIN_URGENT_GAIN_DIVISOR;
             case OF_DELETES -> 1;
         };
     }
 
-    /**
-     * Returns as many as one round may copy, those with the largest share first. If space is short, those with the
-     * fewest bytes to copy come first.
-     */
+    /** Returns as many inputs as one round may copy, by descending gain ratio, or by ascending size if space is low. */
     private List<Input> round(List<Input> wanted) {
         Comparator<Input> order = Comparator.comparingDouble(Input::share).reversed();
         List<Input> sorted = new ArrayList<>(wanted);
@@ -214,7 +210,9 @@ final class MergePicker {
 
     private List<Input> small() {
         long quarter = terms.length / QUARTER;
-        long limit = inputs.size() > MANY ? quarter : Math.min(quarter, Math.max(SMALL, terms.length / SMALL_SHARE));
+        long limit = inputs.size() > MANY_SEGMENTS
+                ? quarter
+                : Math.min(quarter, Math.max(SMALL, terms.length / SMALL_SHARE));
         List<Input> small = inputs.stream()
                 .filter(input -> input.stats.length() < limit)
                 .sorted(Comparator.comparingLong(input -> input.stats.length()))
@@ -230,7 +228,7 @@ final class MergePicker {
         if (input.gain == 0) {
             return ManualMergePicker.NOTHING;
         }
-        String share = Math.round(1000 * input.share()) / 10.0 + " % to reclaim";
+        String share = Math.round(1000 * input.share()) / 10.0 + "% to reclaim";
         return share + (others ? ", others come first" : ", which is below every limit of the policy");
     }
 }

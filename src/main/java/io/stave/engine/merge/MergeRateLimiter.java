@@ -9,38 +9,41 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 
 /**
- * Slows a background merge down: to the bytes a second of the policy, and, while reads are slower than the policy
- * allows, to a share of its time.
+ * Throttles background merges to the policy's byte rate and, while read latency exceeds the policy's limit, to a
+ * reduced duty cycle.
  *
- * <p>It also yields the processor after each piece of work, unless the merge is urgent. Without that, a thread that
- * wakes up to read or write could wait milliseconds until the system takes the processor away from the merge.
+ * <p>The duty cycle halves whenever reads are too slow, down to 1/8, and otherwise grows by a quarter. An urgent merge
+ * runs at full duty, because disk space matters more than read latency. The byte rate always applies unless the merge
+ * is cancelled.
  *
- * <p>The share is halved whenever reads turn out to be too slow, down to an eighth, and otherwise grows by a quarter.
- * An urgent merge has the whole time: space comes before the speed of reads. The rate always holds, unless the merge is
- * cancelled.
+ * <p>A non-urgent merge also yields the processor after each piece of work. Otherwise a reader or writer that wakes up
+ * could wait milliseconds for the scheduler to preempt the merge.
  *
- * <p>The threads of a round share one limiter: while one rests, the others stop as soon as they report more bytes.
+ * <p>The threads of a round share one limiter: while one sleeps, the others block when they next report progress.
  */
 public final class MergeRateLimiter {
 
-    /** The thread rests at most once in so many bytes. */
+    /** The thread sleeps at most once per this many bytes. */
     private static final long QUANTUM = 64 << 10;
 
-    /** The rate that was not used can be made up for during this time only. */
+    /** Unused rate accumulates for at most this long. */
     private static final long BURST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** How long to sleep at a time, to notice soon that the merge is cancelled. */
+    /** Sleeps in slices of this length, to notice cancellation promptly. */
     private static final long SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** Shorter rests are put off and add up. */
-    private static final long LEAST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+    /** Shorter pauses are deferred and accumulate. */
+    private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /** The share changes after so many measured reads; it grows if there are fewer within {@link #PATIENCE_NANOS}. */
+    /**
+     * The duty cycle is adjusted after this many latency samples. It grows if fewer arrive within
+     * {@link #SAMPLE_TIMEOUT_NANOS}.
+     */
     private static final int SAMPLES = 8;
 
-    private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long SAMPLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final double LEAST_SHARE = 1.0 / 8;
+    private static final double MIN_DUTY_CYCLE = 1.0 / 8;
 
     private final double nanosPerByte;
     private final double slowdown;
@@ -55,15 +58,15 @@ public final class MergeRateLimiter {
     private long due;
     private long workingSince;
     private double owed;
-    private long lookedAt;
+    private long adjustedAt;
     private long samples;
-    private double share = 1;
+    private double dutyCycle = 1;
 
     /**
-     * Creates a limiter; {@link #during} applies it to a round.
+     * Creates a limiter, which {@link #during} applies to a round.
      *
-     * @param urgent whether space matters more than the speed of reads now
-     * @param cancelled whether the merge is to end, so that it need not rest
+     * @param urgent whether disk space currently matters more than read latency
+     * @param cancelled whether the merge should finish without pausing
      * @param pause yields the processor
      */
     public MergeRateLimiter(
@@ -83,12 +86,10 @@ public final class MergeRateLimiter {
         this.cancelled = cancelled;
         this.pause = pause;
         this.due = clock.nanos();
-        this.lookedAt = due;
+        this.adjustedAt = due;
     }
 
-    /**
-     * Runs a round, which reports the bytes that it reads and writes, and now and then 0 while it does something else.
-     */
+    /** Runs a round, which reports the bytes it reads and writes, and occasionally 0 during other work. */
     void during(Round round) throws IOException {
         begin();
         latency.merging(true);
@@ -113,7 +114,7 @@ public final class MergeRateLimiter {
         void run(LongConsumer moved) throws IOException;
     }
 
-    /** Takes note of {@code bytes} that were read or written, and rests if that was too fast. */
+    /** Accounts for {@code bytes} read or written, and sleeps if the merge is going too fast. */
     private synchronized void moved(long bytes) {
         pending += bytes;
         if (pending < QUANTUM) {
@@ -122,34 +123,34 @@ public final class MergeRateLimiter {
         long now = clock.nanos();
         due = Math.max(due, now - BURST_NANOS) + (long) (pending * nanosPerByte);
         pending = 0;
-        giveWay(now);
+        adjustDutyCycle(now);
         workingSince = now;
         long rest = Math.max(due - now, (long) owed);
-        if (rest >= LEAST_REST_NANOS) {
+        if (rest >= MIN_PAUSE_NANOS) {
             owed = 0;
-            rest(now + rest);
+            sleepUntil(now + rest);
             workingSince = clock.nanos();
         }
     }
 
-    /** Adds to the rest that is owed to readers, so that the merge works no longer than its share. */
-    private void giveWay(long now) {
+    /** Accrues pause time so that the merge stays within its duty cycle. */
+    private void adjustDutyCycle(long now) {
         if (urgent.getAsBoolean()) {
-            share = 1;
+            dutyCycle = 1;
             owed = 0;
             return;
         }
         boolean enough = latency.busySamples() - samples >= SAMPLES;
-        if (enough || now - lookedAt >= PATIENCE_NANOS) {
+        if (enough || now - adjustedAt >= SAMPLE_TIMEOUT_NANOS) {
             boolean slow = enough && latency.slowdown() > slowdown;
-            share = slow ? Math.max(LEAST_SHARE, share / 2) : Math.min(1, share * 5 / 4);
-            lookedAt = now;
+            dutyCycle = slow ? Math.max(MIN_DUTY_CYCLE, dutyCycle / 2) : Math.min(1, dutyCycle * 5 / 4);
+            adjustedAt = now;
             samples = latency.busySamples();
         }
-        owed += (now - workingSince) * (1 / share - 1);
+        owed += (now - workingSince) * (1 / dutyCycle - 1);
     }
 
-    private void rest(long until) {
+    private void sleepUntil(long until) {
         latency.merging(false);
         for (long left = until - clock.nanos(); left > 0 && !cancelled.getAsBoolean(); left = until - clock.nanos()) {
             clock.sleep(Math.min(left, SLICE_NANOS));

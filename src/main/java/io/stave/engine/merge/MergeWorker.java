@@ -15,7 +15,7 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.HintBuilder;
 import java.io.IOException;
@@ -27,10 +27,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread of a round: walks some of the inputs, one after the other, and copies what must survive into outputs of
- * its own. The workers of a round have different inputs.
+ * One thread's part of a merge round: scans its own inputs in turn and copies the surviving records into its own
+ * outputs.
  *
- * <p>Used by one thread at a time.
+ * <p>Not thread-safe.
  */
 final class MergeWorker {
 
@@ -41,22 +41,22 @@ final class MergeWorker {
     private final List<Segment> inputs;
     private final long outputLength;
 
-    /** The inputs whose tombstones the rule has considered; shared by all workers. */
+    /** The inputs whose tombstones the rule has considered. Shared by all workers. */
     private final Set<Segment> shown;
 
-    /** Has judged already, and is only asked here. */
+    /** Already evaluated, and only queried here. */
     private final TombstoneRule tombstones;
 
     private final BooleanSupplier broken;
 
     private final KeyHash hash;
     private final Fingerprint fingerprint = new Fingerprint();
-    private final KeyRange key = new KeyRange();
+    private final KeySlice key = new KeySlice();
     private final Location location = new Location();
     private final SegmentScanner scanner = new SegmentScanner();
     private final KeyPrefetcher prefetcher;
 
-    private final List<MergeOutput.Made> outputs = new ArrayList<>();
+    private final List<MergeOutput.Finished> outputs = new ArrayList<>();
     private final List<Long> created = new ArrayList<>();
     private final List<HintBuffer> hintBuffers = new ArrayList<>();
     private @Nullable MergeOutput output;
@@ -68,13 +68,13 @@ final class MergeWorker {
     long tombstonesKept;
     long tombstonesDropped;
 
-    /** The largest sequence of a record that may have hidden older ones and was dropped. */
+    /** The highest sequence of a dropped record that may have shadowed older ones. */
     long newestDropped;
 
     /**
-     * Creates a worker for {@code inputs}, which begins a new output after {@code outputLength} bytes.
+     * Creates a worker for {@code inputs} that starts a new output every {@code outputLength} bytes.
      *
-     * @param broken whether another worker has failed, so that the round is given up
+     * @param broken whether another worker has failed, which abandons the round
      */
     MergeWorker(
             MergeContext context,
@@ -93,8 +93,8 @@ final class MergeWorker {
         this.prefetcher = new KeyPrefetcher(hash, context.store().reads()::prefetch);
     }
 
-    /** The finished outputs; all of them after {@link #finish}. */
-    List<MergeOutput.Made> outputs() {
+    /** The finished outputs; complete after {@link #finish}. */
+    List<MergeOutput.Finished> outputs() {
         return outputs;
     }
 
@@ -104,10 +104,10 @@ final class MergeWorker {
     }
 
     /**
-     * Lets the rule consider all records of these inputs that may hide older ones; throws
-     * {@link UnmergeableSegmentException} as {@link #copy}.
+     * Submits to the tombstone rule every record of these inputs that may shadow older ones. Throws
+     * {@link UnmergeableSegmentException} like {@link #copy}.
      */
-    void show(List<Segment> holding) throws IOException {
+    void collectTombstones(List<Segment> holding) throws IOException {
         scanAll(holding, (input, record) -> {
             if (record.tombstone() || record.hasExpiry()) {
                 hash(record);
@@ -119,18 +119,18 @@ final class MergeWorker {
     }
 
     /**
-     * Copies what must survive of the inputs.
+     * Copies the surviving records of the inputs.
      *
-     * @throws UnmergeableSegmentException if one of them cannot be merged
+     * @throws UnmergeableSegmentException if an input cannot be merged
      */
     void copy() throws IOException {
         scanAll(inputs, this::take);
     }
 
-    /** Forces the outputs, and writes their hints. */
+    /** Fsyncs the outputs and writes their hints. */
     void finish() throws IOException {
         finishOutput();
-        for (MergeOutput.Made made : outputs) {
+        for (MergeOutput.Finished made : outputs) {
             buildHint(made);
             made.hint().close();
         }
@@ -146,7 +146,7 @@ final class MergeWorker {
         }
     }
 
-    /** Takes the records of an input. */
+    /** Receives the records of an input. */
     private interface Visitor {
         void record(Segment input, RecordCursor record) throws IOException;
     }
@@ -186,8 +186,8 @@ final class MergeWorker {
             }
             context.log()
                     .warn(
-                            input.name() + " cannot be read, so it is not merged now: " + e
-                                    + ". It is tried again; see to the disk.",
+                            input.name() + " cannot be read and is skipped by this merge: " + e
+                                    + ". It will be retried; check the disk.",
                             e);
             throw new UnmergeableSegmentException(input, false);
         }
@@ -201,8 +201,8 @@ final class MergeWorker {
                         offset,
                         expected,
                         actual,
-                        "The segment is not merged and stays as it is; other keys in it can be read. Check the disk, and put"
-                                + " those that cannot again or restore a copy."));
+                        "The segment is left unmerged; its other keys remain readable. Check the disk, then rewrite"
+                                + " the affected keys or restore a backup."));
         return new UnmergeableSegmentException(input, true);
     }
 
@@ -240,8 +240,7 @@ final class MergeWorker {
 
     private boolean mustKeep(Segment input, RecordCursor record) {
         if (shown.add(input)) {
-            // The rule has not considered this input. It is read to its end for the sake of the others, and then the
-            // round starts over.
+            // The rule has not considered this input. Keep scanning to discover any others, then restart the round.
             return true;
         }
         if (record.sequence() > context.keepBehind() || tombstones.mustKeep(record.sequence())) {
@@ -251,7 +250,7 @@ final class MergeWorker {
         return false;
     }
 
-    /** Remembers a failure of the output, which is no fault of the input. */
+    /** Remembers an output failure, so that it is not blamed on the input. */
     private void append(RecordCursor record, boolean asTombstone) throws IOException {
         try {
             MergeOutput target = outputFor(record.length());
@@ -268,8 +267,8 @@ final class MergeWorker {
     }
 
     /**
-     * Whether the keydir points at this put, and it has not expired. An expired one is removed from the keydir here, as
-     * by a sweep, so that nothing points at it when its segment is deleted.
+     * Whether the keydir points to this put and it has not expired. An expired put is removed from the keydir here, as
+     * in a sweep, so that nothing points into its segment once that is deleted.
      */
     private boolean isLive(Segment input, RecordCursor record) {
         boolean there = isCurrent(input, record);
@@ -280,20 +279,20 @@ final class MergeWorker {
         return there;
     }
 
-    /** Whether the keydir points at this record, whose key was hashed before. */
+    /** Whether the keydir points to this record, whose key must already be hashed. */
     private boolean isCurrent(Segment input, RecordCursor record) {
         return inKeydir() && location.segment == input.handle() && location.offset == record.offset();
     }
 
-    /** Looks up the key that was hashed last; {@link #location} is filled if it is there. */
+    /** Looks up the most recently hashed key, filling {@link #location} if it is present. */
     private boolean inKeydir() {
         return context.store().reads().findPublished(fingerprint.high, fingerprint.low, key, location);
     }
 
     /**
-     * Whether a record that is not live may hide older records of its key (I6): a tombstone, or an expired put that was
-     * swept. The clock may have been set back since the sweep, so only the keydir tells: if it has a location for the
-     * key, that record is newer and hides the older ones itself.
+     * Whether a dead record may shadow older records of its key (I6): a tombstone, or an expired put that was swept.
+     * The clock may have gone back since the sweep, so only the keydir is reliable: if it has the key, that record is
+     * newer and shadows the older ones itself.
      */
     private boolean mayShadow(RecordCursor record) {
         return record.tombstone() || (record.hasExpiry() && !inKeydir());
@@ -332,7 +331,7 @@ final class MergeWorker {
         }
     }
 
-    private void buildHint(MergeOutput.Made made) throws IOException {
+    private void buildHint(MergeOutput.Finished made) throws IOException {
         long id = made.listed().id();
         if (!makeRoomForHint(id, made.hintBytes())) {
             return;
@@ -358,7 +357,8 @@ final class MergeWorker {
             if (context.store().space().makeRoomForHintOfCopies(bytes)) {
                 return true;
             }
-            NoSpaceException noSpace = new NoSpaceException(HintFile.name(id), "what is left is kept for merges");
+            NoSpaceException noSpace =
+                    new NoSpaceException(HintFile.name(id), "the remaining space is reserved for merges");
             context.store().health().recoverable().failed(Work.HINTS, noSpace);
         } catch (ForceFailedException e) {
             throw e;

@@ -39,15 +39,21 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reclaims the space of garbage beside reads and writes, and loses nothing (I6, I7).
+ * Executes merges (compactions), concurrently with reads and writes and without losing data (I6, I7).
  *
- * <p>A merge runs in rounds, each a complete merge of some inputs, so that it needs no more disk space than there is.
- * The order within a round: copy (checksums verified, sequences kept) → force outputs, hints, and every segment that
- * may hold a newer record of a key in the inputs → force the directory → install the MANIFEST → point the keydir at the
- * copies → retire the inputs → delete their files when the last reader has left. The MANIFEST is the commit point:
- * before it nothing has changed, after it the inputs are not needed.
+ * <p>A merge runs in rounds, each a complete merge of some inputs, so that it fits into the available disk space. Each
+ * round does the following:
  *
- * <p>One merge at a time; a second one waits.
+ * <ol>
+ *   <li>Copy the surviving records, verifying their checksums and preserving their sequences.
+ *   <li>Fsync the outputs, their hints, every segment that may supersede a record in the inputs, and the directory.
+ *   <li>Install the MANIFEST. This is the commit point: before it nothing has changed, and after it the inputs are
+ *       obsolete.
+ *   <li>Repoint the keydir to the copies.
+ *   <li>Retire the inputs, and delete their files once the last reader has left.
+ * </ol>
+ *
+ * <p>Merges run one at a time.
  */
 public final class Merger {
 
@@ -108,7 +114,7 @@ public final class Merger {
         this.storeLog = new StoreLog(directory.path());
     }
 
-    /** Merges the chosen segments, or all. */
+    /** Merges the chosen segments, or all if {@code chosen} is null. */
     public MergeReport merge(@Nullable Collection<Long> chosen) {
         MergeCounters merged = new MergeCounters();
         reported(merged, false, () -> merge(chosen, merged));
@@ -160,14 +166,13 @@ public final class Merger {
     public MergePlan plan(@Nullable Collection<Long> chosen) {
         awaitKeydir.run();
         sweeper.sweepAll();
-        return inputs.planByHand(chosen);
+        return inputs.planManual(chosen);
     }
 
     /**
-     * Carries out a plan of the background in one round, held back by {@code limiter}. Inputs that were merged since
-     * are left out.
+     * Executes a background plan in one round, throttled by {@code limiter}. Skips inputs that have been merged since.
      *
-     * @param threads the most threads to work on it, the calling one included
+     * @param threads the maximum number of threads, including the caller
      */
     MergeCounters round(MergePlan plan, MergeRateLimiter limiter, int threads) {
         MergeCounters merged = new MergeCounters();
@@ -203,7 +208,7 @@ public final class Merger {
         return merging.isLocked();
     }
 
-    /** Whether a running merge should not rest: it must end, or another one waits. */
+    /** Whether the running merge should stop pausing, because it is cancelled or another merge is waiting. */
     public boolean awaited() {
         return closed || merging.hasQueuedThreads();
     }
@@ -214,7 +219,7 @@ public final class Merger {
         }
     }
 
-    /** Ends a round. If space is short, waits until the files of its inputs are deleted, before the next one begins. */
+    /** Ends a round. If space is low, waits for its inputs to be deleted before the next round starts. */
     private void settle() {
         if (space.tight()) {
             reclaimer.await();
@@ -237,14 +242,14 @@ public final class Merger {
         return closed;
     }
 
-    /** Ends a running merge at its next record, and refuses new ones. */
+    /** Cancels a running merge at its next record, and rejects new ones. */
     public void close() {
         closed = true;
         merging.lock();
         merging.unlock();
     }
 
-    /** Merges these inputs. Damaged and unreadable ones are left out, and the round starts again without them. */
+    /** Merges these inputs. If one is damaged or unreadable, the round restarts without it. */
     private void run(List<Segment> inputs, MergeCounters merged, LongConsumer moved, int threads) throws IOException {
         List<Segment> sound = new ArrayList<>(inputs);
         while (!sound.isEmpty()) {
@@ -255,7 +260,7 @@ public final class Merger {
                 space.round().begin(sound);
                 round.copy();
                 if (!reclaims(round, sound)) {
-                    judged(sound);
+                    markEvaluated(sound);
                     sound.forEach(input -> merged.withoutGain.add(input.id()));
                     discard(round, copies, null);
                     return;
@@ -263,7 +268,7 @@ public final class Merger {
                 commit(round, sound, copies);
             } catch (UnmergeableSegmentException e) {
                 discard(round, copies, e);
-                leaveOut(e, sound, merged);
+                exclude(e, sound, merged);
                 continue;
             } catch (NoSpaceException | StoreFullException e) {
                 discard(round, copies, e);
@@ -286,11 +291,11 @@ public final class Merger {
 
     private MergeJob newRound(List<Segment> sound, LongConsumer moved, int threads) {
         MergeContext context = new MergeContext(
-                store, keydirUpdater, clock.forDropping(), inputs.keepBehind(), () -> closed, moved, storeLog);
+                store, keydirUpdater, clock.forDropping(), inputs.retainAfter(), () -> closed, moved, storeLog);
         return new MergeJob(context, sound, segments.list(), sizing.now(), threads);
     }
 
-    private void leaveOut(UnmergeableSegmentException refused, List<Segment> sound, MergeCounters merged) {
+    private void exclude(UnmergeableSegmentException refused, List<Segment> sound, MergeCounters merged) {
         Segment input = refused.input();
         sound.remove(input);
         if (refused.damaged()) {
@@ -302,38 +307,41 @@ public final class Merger {
         }
         for (Throwable other : refused.getSuppressed()) {
             if (other instanceof UnmergeableSegmentException another) {
-                leaveOut(another, sound, merged);
+                exclude(another, sound, merged);
             }
         }
     }
 
-    /** Whether the round has made anything shorter. {@link MergeInputs} can only guess which tombstones may go. */
+    /**
+     * Whether the outputs are smaller than the inputs. {@link MergeInputs} can only estimate which tombstones are
+     * droppable.
+     */
     private static boolean reclaims(MergeJob round, List<Segment> inputs) {
         long made = round.outputs().stream().mapToLong(ListedSegment::length).sum();
         return made < inputs.stream().mapToLong(Segment::length).sum();
     }
 
     /**
-     * Everything up to the installed MANIFEST: a failure here leaves the store as it was.
+     * Does everything up to and including installing the MANIFEST. A failure here leaves the store unchanged.
      *
-     * @param copies takes the outputs, mapped
+     * @param copies receives the mapped outputs
      */
     private void commit(MergeJob round, List<Segment> inputs, List<Segment> copies) throws IOException {
         for (ListedSegment listed : round.outputs()) {
             copies.add(open(listed));
         }
-        // The newer records of dropped ones must be durable before the inputs go (I7).
+        // The records that supersede dropped ones must be durable before the inputs are deleted (I7).
         log.force();
         directory.forceNames();
-        // Waits until the files of the last round's inputs are deleted, unless a reader takes long.
+        // Wait for the previous round's inputs to be deleted, unless a reader is slow.
         reclaimer.await();
-        manifestEditor.retention().dropping(round.newestDropped()); // this MANIFEST says so
+        manifestEditor.retention().dropping(round.newestDropped()); // recorded in this MANIFEST
         manifestEditor.merged(inputs.stream().map(Segment::id).toList(), round.outputs(), log.forcedLengths());
     }
 
     /**
-     * Everything after the commit. If it fails, for want of memory perhaps, the store stops: the keydir still points
-     * into inputs that are not listed any more, and no later merge would know of the copies.
+     * Does everything after the commit. A failure here, such as running out of memory, stops the store: the keydir
+     * still points into unlisted inputs, and no later merge would know about the copies.
      */
     private void finish(MergeJob round, List<Segment> inputs, List<Segment> copies, MergeCounters merged) {
         try {
@@ -346,9 +354,9 @@ public final class Merger {
         for (Segment input : inputs) {
             reclaimer.retire(() -> unlink(input));
         }
-        judgeAnew(inputs);
-        if (round.tombstonesJudged()) {
-            judged(copies);
+        notifyReclaimed(inputs);
+        if (round.tombstonesEvaluated()) {
+            markEvaluated(copies);
         }
         merged.add(round, inputs);
         counters.mergeBytesRead.addAndGet(
@@ -357,8 +365,8 @@ public final class Merger {
                 round.outputs().stream().mapToLong(ListedSegment::length).sum());
     }
 
-    /** Tells the other segments how much was reclaimed: tombstones that were kept because of it may be able to go. */
-    private void judgeAnew(List<Segment> gone) {
+    /** Notifies newer segments of the reclaimed garbage, since tombstones kept because of it may now be droppable. */
+    private void notifyReclaimed(List<Segment> gone) {
         for (Segment segment : segments.list()) {
             List<Segment> older = gone.stream()
                     .filter(input -> input.minSequence() < segment.maxSequence())
@@ -372,17 +380,17 @@ public final class Merger {
     }
 
     /**
-     * Marks the tombstones of these segments as judged. Judging them again makes sense only when the garbage that they
-     * may have been kept for is reclaimed, or as many bytes as judging has to read.
+     * Marks the tombstones of these segments as evaluated. Re-evaluating pays off only after reclaiming the garbage
+     * they may shadow, and at least as many bytes as the evaluation has to read.
      */
-    private void judged(List<Segment> judged) {
+    private void markEvaluated(List<Segment> judged) {
         for (Segment segment : judged) {
             long dead = segments.list().stream()
                     .filter(other -> other != segment && other.minSequence() < segment.maxSequence())
                     .filter(other -> !other.damaged())
                     .mapToLong(Segment::deadBytes)
                     .sum();
-            segment.judgeTombstones(Math.max(dead, segment.length()));
+            segment.markTombstonesEvaluated(Math.max(dead, segment.length()));
         }
     }
 
@@ -403,7 +411,7 @@ public final class Merger {
     private void unlink(Segment input) {
         segments.remove(input);
         input.mapping().release();
-        snapshots.release(input, () -> space.round().giveBack(input, () -> delete(input)));
+        snapshots.release(input, () -> space.round().deleteInput(input, () -> delete(input)));
     }
 
     private void delete(Segment input) {
@@ -412,20 +420,20 @@ public final class Merger {
             directory.delete(HintFile.name(input.id()));
         } catch (IOException e) {
             storeLog.warn(
-                    input.name() + " is not needed any more and could not be deleted: " + e
-                            + ". The next open deletes it; see to the disk.",
+                    input.name() + " is obsolete but could not be deleted: " + e
+                            + ". The next open will delete it; check the disk.",
                     e);
         }
     }
 
     /**
-     * Deletes the outputs. If the store has stopped they stay, because the MANIFEST that lists them may be in place
+     * Deletes the outputs. If the store has stopped they are kept, because the new MANIFEST may have been installed
      * after all.
      */
     private void discard(MergeJob round, List<Segment> copies, @Nullable Throwable cause) {
         copies.forEach(copy -> copy.mapping().release());
         try {
-            round.close(); // first, because it may wait for the disk
+            round.close(); // first, because it may block on the disk
             if (!health.failed()) {
                 space.round().abandon(round::discard);
             }
@@ -433,7 +441,7 @@ public final class Merger {
             if (cause != null) {
                 cause.addSuppressed(e);
             }
-            // What is left is listed nowhere; the next open deletes it.
+            // The leftovers are unlisted, so the next open deletes them.
             storeLog.debug("outputs of an abandoned merge could not be deleted", e);
         }
         space.round().end();

@@ -15,7 +15,7 @@ import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.read.ReadPath;
@@ -31,29 +31,30 @@ import java.util.function.LongSupplier;
 
 /**
  * Removes expired keys from the keydir, so that their records count as garbage and merges can reclaim them. Segments
- * and hints do not change; after a crash it is done again.
+ * and hints are not modified, so the work is repeated after a crash.
  *
- * <p>Keys have no timers. Each segment knows its earliest expiry. When that has come the hint is read, or the segment
- * if it has no hint; this also tells when the next sweep pays: when another sixteenth of the segment will have expired,
- * or all that is left. So a sealed segment is read about seventeen times, however many keys it has. More records may
- * still come to an unsealed one: it is read when something has expired, but for no more than a hundredth of a thread's
- * time.
+ * <p>There are no per-key timers. Each segment tracks its earliest expiry, and once that passes, its hint is scanned,
+ * or the segment itself if it has no hint. The scan also schedules the next sweep, for when another 1/16 of the
+ * segment, or all that remains, will have expired. A sealed segment is thus scanned about 17 times, regardless of its
+ * key count. An unsealed segment can still grow, so it is scanned whenever something has expired, using at most 1% of a
+ * thread's time.
  *
- * <p>Runs beside anything else. A key is removed only if the keydir still points at the expired record, so a newer put
- * stays. If a merge copies the record meanwhile, the copy is garbage in its new segment. One sweep at a time.
+ * <p>Sweeps run one at a time, concurrently with everything else. A key is removed only if the keydir still points to
+ * the expired record, so a newer put survives. If a merge copies the record meanwhile, the copy is garbage in its new
+ * segment.
  */
 public final class Sweeper {
 
-    /** A sealed segment is swept each time this part of it has expired. */
+    /** A sealed segment is swept each time another 1/N of it has expired. */
     private static final int PARTS = 16;
 
-    /** A segment that could not be read is tried again after this time. */
+    /** The delay before an unreadable segment is retried. */
     private static final long RETRY_MILLIS = TimeUnit.HOURS.toMillis(1);
 
-    /** The pause between two sweeps of unsealed segments, as a multiple of the time that the last one took. */
+    /** The pause between sweeps of unsealed segments, as a multiple of the last sweep's duration. */
     private static final long UNSEALED_SHARE = 100;
 
-    /** The least length of that pause. */
+    /** The minimum length of that pause. */
     private static final long UNSEALED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final StoreDirectory directory;
@@ -67,7 +68,7 @@ public final class Sweeper {
     private final ReentrantLock sweeping = new ReentrantLock();
     private volatile boolean closed;
 
-    // When the last sweep of unsealed segments ended, and how long the next one has to wait. Guarded by the lock.
+    // When the last sweep of unsealed segments ended, and the pause before the next. Guarded by the lock.
     private long unsealedSwept;
     private long unsealedPause;
 
@@ -83,8 +84,8 @@ public final class Sweeper {
     }
 
     /**
-     * Sweeps the segments for which it pays. Returns when to call again, in epoch milliseconds by the clock of the
-     * store, or {@link Segment#NO_EXPIRY}; an earlier call does no harm.
+     * Sweeps the segments that are due. Returns the time of the next sweep in epoch milliseconds by the store's clock,
+     * or {@link Segment#NO_EXPIRY}. Calling earlier is harmless.
      */
     public long sweep() {
         sweeping.lock();
@@ -119,7 +120,7 @@ public final class Sweeper {
         }
     }
 
-    /** Sweeps everything that has expired by now, for a caller who needs exact figures. */
+    /** Sweeps everything that has expired, for callers that need exact statistics. */
     void sweepAll() {
         sweeping.lock();
         try {
@@ -134,7 +135,7 @@ public final class Sweeper {
         }
     }
 
-    /** Ends a running sweep at its next record; later ones do nothing. */
+    /** Cancels a running sweep at its next record, and disables further sweeps. */
     public void close() {
         closed = true;
         sweeping.lock();
@@ -159,9 +160,9 @@ public final class Sweeper {
         if (closed) {
             return;
         }
-        // First: nothing is added to a sealed segment, so a walk that begins now sees all of it.
+        // Read the state first: a segment that is sealed now cannot grow, so the scan sees all of it.
         boolean sealed = segment.state() == Segment.State.SEALED;
-        long earliest = segment.beginSweep(); // stands again if the walk fails, for whatever reason
+        long earliest = segment.beginSweep(); // restored if the scan fails for any reason
         try {
             Walk walk = walk(segment, sealed, now);
             earliest = walk.earliest;
@@ -171,12 +172,12 @@ public final class Sweeper {
         } catch (StoreClosedException e) {
             return;
         } catch (IOException | StaveException e) {
-            // Readers notice expired values without a sweep; these only take up space. Or a merge has just deleted the
-            // segment.
+            // Harmless: reads detect expired values without a sweep, so they only waste space. A merge may also have
+            // just deleted the segment.
             new StoreLog(directory.path()).debug(segment.name() + " could not be swept", e);
             segment.sweepNotBefore(now + RETRY_MILLIS);
         } finally {
-            segment.expires(earliest);
+            segment.registerExpiry(earliest);
         }
     }
 
@@ -232,7 +233,7 @@ public final class Sweeper {
         private final long now;
         private final ExpiryHistogram later = new ExpiryHistogram();
         private final Fingerprint fingerprint = new Fingerprint();
-        private final KeyRange key = new KeyRange();
+        private final KeySlice key = new KeySlice();
         private final Location location = new Location();
         private long earliest = Segment.NO_EXPIRY;
 
@@ -264,12 +265,12 @@ public final class Sweeper {
             }
         }
 
-        /** The expiry is later than now, so a negative difference has overflowed. */
+        /** The expiry is in the future, so a negative difference means overflow. */
         private static long saturated(long difference) {
             return difference < 0 ? Long.MAX_VALUE : difference;
         }
 
-        /** Returns when the next sweep pays. */
+        /** Returns when the next sweep is due. */
         long due() {
             return now + later.delayUntil(segment.length() / PARTS);
         }

@@ -12,42 +12,40 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which tombstones a merge may drop (I6): those for whose key no older record is left that a later recovery
- * could find.
+ * Decides which tombstones a merge may drop (I6): those whose key has no older record that a later recovery could find.
  *
- * <p>That is certain if each live segment with older sequences is an input of the merge, or its verified filter shows
- * that it does not hold the key. A segment without a usable filter keeps every tombstone that is newer than its oldest
- * record.
+ * <p>That holds if every live segment with older sequences is either an input of the merge, or has a verified Bloom
+ * filter that excludes the key. A segment without a usable filter retains every tombstone newer than its oldest record.
  *
- * <p>First the tombstones of the inputs are {@linkplain #consider considered}, then {@linkplain #judge judged}
- * together, one filter after the other. So the heap holds one filter at a time, and 24 bytes for each tombstone,
- * {@link #MOST} at most. Those beyond stay until the next merge.
+ * <p>The inputs' tombstones are first {@linkplain #consider collected} and then {@linkplain #evaluate evaluated}
+ * together, one filter at a time. The heap therefore holds one filter plus 24 bytes per tombstone, for at most
+ * {@link #MAX_TOMBSTONES} tombstones. Any beyond that are kept until the next merge.
  */
 final class TombstoneRule {
 
-    /** The most tombstones judged in one round. */
-    static final int MOST = 1 << 20;
+    /** The maximum number of tombstones evaluated per round. */
+    static final int MAX_TOMBSTONES = 1 << 20;
 
-    private static final int FIRST_CAPACITY = 1024;
+    private static final int INITIAL_CAPACITY = 1024;
 
     private final StoreDirectory directory;
     private final List<Segment> others;
     private final int most;
 
-    private long[] fingerprints = new long[FIRST_CAPACITY];
-    private long[] sequences = new long[FIRST_CAPACITY];
+    private long[] fingerprints = new long[INITIAL_CAPACITY];
+    private long[] sequences = new long[INITIAL_CAPACITY];
     private int count;
     private boolean complete = true;
 
-    /** How many were judged and must stay. */
+    /** The number of evaluated tombstones that must be kept. */
     private int kept;
 
-    /** The sequences of the tombstones that may go, sorted. */
+    /** The sorted sequences of the droppable tombstones. */
     private long[] droppable = {};
 
-    /** The rule for a merge of {@code inputs}, given all live segments. */
+    /** Creates the rule for a merge of {@code inputs}, given all live segments. */
     TombstoneRule(StoreDirectory directory, List<Segment> live, Set<Long> inputs) {
-        this(directory, live, inputs, MOST);
+        this(directory, live, inputs, MAX_TOMBSTONES);
     }
 
     TombstoneRule(StoreDirectory directory, List<Segment> live, Set<Long> inputs, int most) {
@@ -57,7 +55,7 @@ final class TombstoneRule {
         this.most = most;
     }
 
-    /** Adds a tombstone of the inputs. */
+    /** Adds a tombstone from the inputs. */
     void consider(long fingerprint, long sequence) {
         if (count == most) {
             complete = false;
@@ -73,14 +71,14 @@ final class TombstoneRule {
         count++;
     }
 
-    /** Decides about all tombstones that were considered. */
-    void judge() {
+    /** Evaluates all collected tombstones. */
+    void evaluate() {
         BitSet stay = new BitSet(count);
         for (Segment other : others) {
             if (stay.cardinality() == count) {
                 break;
             }
-            judge(other, stay);
+            evaluate(other, stay);
         }
         kept = stay.cardinality();
         droppable = new long[count - kept];
@@ -93,7 +91,7 @@ final class TombstoneRule {
         sequences = new long[] {};
     }
 
-    private void judge(Segment other, BitSet stay) {
+    private void evaluate(Segment other, BitSet stay) {
         KeyFilter filter = null;
         boolean asked = false;
         for (int i = stay.nextClearBit(0); i < count; i = stay.nextClearBit(i + 1)) {
@@ -109,17 +107,17 @@ final class TombstoneRule {
         }
     }
 
-    /** Whether the tombstone with this sequence may still hide something, as far as is known. */
+    /** Whether the tombstone with this sequence might still shadow an older record. */
     boolean mustKeep(long sequence) {
         return Arrays.binarySearch(droppable, sequence) < 0;
     }
 
-    /** How many tombstones were judged and must stay. */
+    /** The number of evaluated tombstones that must be kept. */
     int kept() {
         return kept;
     }
 
-    /** Whether every tombstone that was considered was also judged. */
+    /** Whether every submitted tombstone was evaluated. */
     boolean complete() {
         return complete;
     }
@@ -132,7 +130,7 @@ final class TombstoneRule {
                 HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
             return hint.filter();
         } catch (BadHintException e) {
-            // A hint is advice: without it the tombstone stays.
+            // Hints are optional: without one, the tombstone is kept.
             return null;
         }
     }

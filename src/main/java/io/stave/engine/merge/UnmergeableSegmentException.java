@@ -3,7 +3,7 @@ package io.stave.engine.merge;
 import io.stave.engine.format.segment.Segment;
 import java.io.IOException;
 
-/** An input that cannot be merged: a record in it does not verify, or it could not be read. */
+/** Signals that a merge input has a corrupt record or could not be read. */
 final class UnmergeableSegmentException extends IOException {
 
     private static final long serialVersionUID = 1L;
@@ -17,12 +17,11 @@ final class UnmergeableSegmentException extends IOException {
         this.damaged = damaged;
     }
 
-    /** The input. */
     Segment input() {
         return input;
     }
 
-    /** Whether the input is damaged for good, and not just unreadable for now. */
+    /** Whether the input is permanently corrupt, as opposed to temporarily unreadable. */
     boolean damaged() {
         return damaged;
     }

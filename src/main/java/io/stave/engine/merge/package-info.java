@@ -1,7 +1,7 @@
 /**
- * Reclaims garbage: {@link io.stave.engine.merge.Merger} carries out merges,
- * {@link io.stave.engine.merge.BackgroundMerge} decides when, {@link io.stave.engine.merge.MergePicker} which segments,
- * and {@link io.stave.engine.merge.Sweeper} removes expired keys (I6, I7).
+ * Merging, which other stores call compaction (I6, I7). {@link io.stave.engine.merge.BackgroundMerge} decides when to
+ * merge, {@link io.stave.engine.merge.MergePicker} selects the segments, and {@link io.stave.engine.merge.Merger}
+ * executes the merge. {@link io.stave.engine.merge.Sweeper} removes expired keys.
  */
 @NullMarked
 package io.stave.engine.merge;

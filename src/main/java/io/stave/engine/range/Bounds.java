@@ -4,20 +4,20 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a walk covers, and its direction. The arrays are shared and must not be changed.
+ * The key bounds and direction of a range scan. The arrays are shared and must not be modified.
  *
- * @param from the smallest key; empty for all
- * @param to the first key behind the largest one; null if there is none
+ * @param from the inclusive lower bound; empty for none
+ * @param to the exclusive upper bound; null for none
  * @param descending whether the largest key comes first
  */
-@SuppressWarnings("ArrayRecordComponent") // nobody compares bounds
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
 
-    private static final byte[] LEAST = {};
+    private static final byte[] MIN_KEY = {};
 
-    /** The keys from {@code from}, inclusive, to {@code to}, exclusive; null for no such bound. */
+    /** The keys from {@code from}, inclusive, to {@code to}, exclusive. Null means unbounded. */
     static Bounds between(byte @Nullable [] from, byte @Nullable [] to) {
-        return new Bounds(from == null ? LEAST : from.clone(), to == null ? null : to.clone(), false);
+        return new Bounds(from == null ? MIN_KEY : from.clone(), to == null ? null : to.clone(), false);
     }
 
     /** The keys that begin with {@code prefix}. */
@@ -28,24 +28,24 @@ public record Bounds(byte[] from, byte @Nullable [] to, boolean descending) {
                 return new Bounds(prefix.clone(), Arrays.copyOf(end, i + 1), false);
             }
         }
-        return new Bounds(prefix.clone(), null, false); // nothing but 0xff: no key is behind these
+        return new Bounds(prefix.clone(), null, false); // all 0xff, so there is no upper bound
     }
 
     Bounds reversed() {
         return new Bounds(from, to, !descending);
     }
 
-    /** The rest of the keys behind {@code key}, in this direction. */
+    /** The remaining keys after {@code key}, in scan order. */
     Bounds after(byte[] key) {
         if (descending) {
             return to != null && Arrays.compareUnsigned(to, key) <= 0 ? this : new Bounds(from, key.clone(), true);
         }
-        byte[] next = Arrays.copyOf(key, key.length + 1); // no key lies between a key and itself with a zero behind
+        byte[] next = Arrays.copyOf(key, key.length + 1); // appending a zero gives the immediate successor
         return Arrays.compareUnsigned(from, next) >= 0 ? this : new Bounds(next, to, false);
     }
 
-    /** Whether a key lies behind the last one, in this direction. */
-    boolean isBehind(byte[] key) {
+    /** Whether a key is past the end of the bounds, in scan order. */
+    boolean isPastEnd(byte[] key) {
         return descending ? Arrays.compareUnsigned(key, from) < 0 : to != null && Arrays.compareUnsigned(key, to) >= 0;
     }
 }

@@ -7,17 +7,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells one walk which records are dead, and reports the long stretches of dead keys that it finds.
+ * Filters dead records out of one range scan, and reports long stretches of dead keys so that later scans can skip
+ * them.
  *
- * <p>The ranges must have been known before the walk's segments were listed: whatever replaced a record in them is then
- * in those segments. Keys are passed in the order of the walk. Not thread-safe.
+ * <p>The known ranges must be read before the scan lists its segments, so that those segments contain whatever
+ * superseded the records in the ranges. Keys must be passed in scan order. Not thread-safe.
  */
 final class DeadKeyFilter {
 
-    /** A stretch is reported once it has cost this many entries; shorter ones are cheaper to walk than to remember. */
+    /** A stretch is reported once it has cost this many entries. Shorter ones are cheaper to scan than to remember. */
     static final int MIN_STRETCH = 32;
 
-    /** Limits the work for each run at the start of a walk. Further ranges are skipped when the walk reaches them. */
+    /** Limits the work per run at the start of a scan. Further ranges are skipped when the scan reaches them. */
     private static final int MAX_RANGES_AT_START = 4;
 
     private final DeadRanges known;
@@ -28,10 +29,10 @@ final class DeadKeyFilter {
     private final int step;
     private final int first;
 
-    /** The index of the range that the walk is in, or reaches next. */
+    /** The index of the range that the scan is in or reaches next. */
     private int index;
 
-    /** The latest expiry that the walk has relied on. */
+    /** The latest expiry that the scan has relied on. */
     private long notBefore = Long.MIN_VALUE;
 
     /** The key after which the current stretch began; null in the first stretch. */
@@ -40,10 +41,10 @@ final class DeadKeyFilter {
     private long wasted;
 
     /**
-     * Creates the filter of a walk.
+     * Creates the filter for one scan.
      *
-     * @param published all records up to this sequence are published and part of the walk; 0 if that is not known
-     * @param time decides what has expired, in epoch milliseconds
+     * @param published all records up to this sequence are published and included in the scan; 0 if unknown
+     * @param time the time that determines expiry, in epoch milliseconds
      * @param found receives new ranges
      */
     DeadKeyFilter(DeadRanges known, Bounds bounds, long published, long time, Consumer<Span> found) {
@@ -62,7 +63,7 @@ final class DeadKeyFilter {
         return new DeadKeyFilter(DeadRanges.NONE, bounds, 0, Long.MIN_VALUE, span -> {});
     }
 
-    /** Returns the bounds that are left for a run without records after {@code maxSequence}; null if none are. */
+    /** Returns the bounds that remain for a run with no records above {@code maxSequence}, or null if none do. */
     @Nullable
     Bounds start(long maxSequence) {
         Bounds rest = bounds;
@@ -109,7 +110,7 @@ final class DeadKeyFilter {
         return true;
     }
 
-    /** Returns the part of the bounds that the walk reaches after a range; null if there is none. */
+    /** Returns the part of the bounds that follows a range in scan order, or null if there is none. */
     @Nullable
     Bounds beyond(Span span) {
         byte[] from = bounds.descending() ? bounds.from() : span.to();
@@ -117,25 +118,25 @@ final class DeadKeyFilter {
         return from == null || DeadRanges.compare(from, to) >= 0 ? null : new Bounds(from, to, bounds.descending());
     }
 
-    /** Whether a key is dead, given its newest record in the walk. An unpublished record decides nothing. */
+    /** Whether a key is dead, given its latest record in the scan. An unpublished record proves nothing. */
     boolean isDead(byte[] key, long sequence, boolean tombstone, long expiry) {
         return covering(key, sequence) != null
                 || (sequence <= published && (tombstone || (expiry != RecordFormat.NO_EXPIRY && hasPassed(expiry))));
     }
 
-    /** Counts entries that the walk has read in vain. */
+    /** Counts entries that the scan read without producing a result. */
     void wasted(int entries) {
         wasted += entries;
     }
 
-    /** Whether the current stretch is the first, and will be reported. */
+    /** Whether the current stretch is the first and is long enough to be reported. */
     boolean startedSlowly() {
         return lastLive == null && wasted >= MIN_STRETCH;
     }
 
     /**
-     * Reports that all records from {@code key} to the end of the bounds are dead if they are older than
-     * {@code oldestLive}. This spares later walks a seek in each of {@code runs} runs that have nothing there.
+     * Reports that all records older than {@code oldestLive} are dead from {@code key} to the end of the bounds. This
+     * saves later scans a seek in each of the {@code runs} runs that have nothing there.
      */
     void onlyNewerFrom(byte[] key, long oldestLive, int runs) {
         if (oldestLive <= published) {
@@ -145,12 +146,12 @@ final class DeadKeyFilter {
         }
     }
 
-    /** Whether the record with this sequence is known to have replaced the older ones of its key. */
+    /** Whether the record with this sequence is known to have superseded the older ones of its key. */
     boolean isPublished(long sequence) {
         return sequence <= published;
     }
 
-    /** Ends the current stretch before a key that may be live, or with null at the end of the bounds. */
+    /** Ends the current stretch at a possibly live key, or at the end of the bounds if {@code live} is null. */
     void endStretch(byte @Nullable [] live) {
         if (wasted >= MIN_STRETCH && published > 0) {
             byte[] below = bounds.descending() ? live : lastLive;

@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Key ranges in which all records up to some sequence are known to be dead: range tombstones that exist only in memory.
- * They refer to keys and sequences, not to files, so they stay true when segments are sealed or merged, and a key that
- * is put again is not affected, because it gets a larger sequence.
+ * In-memory range tombstones: key ranges in which all records up to some sequence are known to be dead. They refer to
+ * keys and sequences, not files, so they stay valid when segments are sealed or merged. A key that is put again has a
+ * higher sequence and is unaffected.
  *
- * <p>The ranges are disjoint and sorted. Their number and size are limited; forgetting one only costs time. Immutable.
+ * <p>The ranges are disjoint and sorted. Their total size is bounded; evicting one only costs scan time. Immutable.
  */
 final class DeadRanges {
 
@@ -25,12 +25,12 @@ final class DeadRanges {
     /**
      * One range.
      *
-     * @param from the smallest key
-     * @param to the key to end before; null if there is none
+     * @param from the inclusive lower bound
+     * @param to the exclusive upper bound, or null for none
      * @param sequence records up to this sequence are dead
-     * @param notBefore the range applies only from this time on, in epoch milliseconds: some of its records have merely
-     *     expired, and are visible again if the clock is set back
-     * @param weight roughly how many entries it saves a walk; the lightest ranges are evicted first
+     * @param notBefore the range applies only from this time on, in epoch milliseconds, because some of its records
+     *     have merely expired and reappear if the clock is set back
+     * @param weight roughly the number of entries it saves a scan; the lightest ranges are evicted first
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Span(byte[] from, byte @Nullable [] to, long sequence, long notBefore, long weight) {
@@ -63,7 +63,7 @@ final class DeadRanges {
                 : Arrays.compareUnsigned(one, other);
     }
 
-    /** The memory in use, estimated. */
+    /** The estimated memory usage, in bytes. */
     long bytes() {
         return bytes;
     }
@@ -74,7 +74,7 @@ final class DeadRanges {
         return index >= 0 && index < spans.length ? spans[index] : null;
     }
 
-    /** The index of the first range that has keys from {@code key} on. */
+    /** The index of the first range with keys at or after {@code key}. */
     int firstFrom(byte[] key) {
         int low = 0;
         int high = spans.length;
@@ -95,7 +95,7 @@ final class DeadRanges {
         return index < spans.length && compare(spans[index].from, key) < 0 ? index : index - 1;
     }
 
-    /** Adds a range. Where it overlaps another, the one with the larger sequence stays, or else the new one. */
+    /** Adds a range. Where ranges overlap, the higher sequence wins, and the new range wins a tie. */
     DeadRanges with(Span added) {
         if (compare(added.from, added.to) >= 0) {
             return this;
@@ -117,7 +117,7 @@ final class DeadRanges {
         return nextBytes <= MAX_BYTES ? new DeadRanges(next, nextBytes) : evict(next);
     }
 
-    /** Returns what replaces the ranges from {@code first} to before {@code end}, which overlap {@code added}. */
+    /** Returns the replacement for the ranges from {@code first} up to {@code end}, which overlap {@code added}. */
     private List<Span> overlay(Span added, int first, int end) {
         List<Span> result = new ArrayList<>();
         byte[] from = added.from;
@@ -156,7 +156,7 @@ final class DeadRanges {
         return result;
     }
 
-    /** Keeps the heaviest ranges and halves their weights, so that those no longer in use are evicted in the end. */
+    /** Keeps the heaviest ranges and halves their weights, so that unused ones are eventually evicted. */
     private static DeadRanges evict(Span[] all) {
         Span[] heaviestFirst = all.clone();
         Arrays.sort(heaviestFirst, (one, other) -> Long.compare(other.weight, one.weight));

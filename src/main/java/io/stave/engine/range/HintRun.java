@@ -6,17 +6,17 @@ import io.stave.engine.format.hint.SortedHint;
 import io.stave.engine.format.segment.Segment;
 import org.jspecify.annotations.Nullable;
 
-/** A run of a sorted hint. */
+/** A {@link KeyRun} backed by one sorted run of a hint file. */
 final class HintRun extends KeyRun {
 
     private final SegmentKeys owner;
     private final SortedHint.Walk walk;
 
-    /** Holds the key; null if it is long, and the walk may have to read it again. */
+    /** The array that holds the key, or null for a long key that may have to be read again. */
     private byte @Nullable [] held;
 
     HintRun(SegmentKeys owner, Segment segment, SortedHint.Walk walk) {
-        // A read-only store lacks the lower bound of a segment that had no record when it first saw it.
+        // A read-only store has no lower bound for a segment that was empty when first seen.
         super(segment.minSequence() > segment.maxSequence() ? 0 : segment.minSequence(), segment.maxSequence());
         this.owner = owner;
         this.segment = segment.handle();

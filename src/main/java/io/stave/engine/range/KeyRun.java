@@ -5,22 +5,23 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * A walk over sorted keys in one direction. The fields describe the record of the present key, until the walk moves on.
+ * An iterator over one sorted run of keys, in either direction. The fields describe the current record and change when
+ * it advances.
  */
 abstract class KeyRun {
 
-    /** No record of the run has a smaller sequence. */
+    /** A lower bound on the sequences in the run. */
     final long minSequence;
 
-    /** No record of the run has a larger sequence. */
+    /** An upper bound on the sequences in the run. */
     final long maxSequence;
 
-    /** Where in {@link #bytes} the key begins. */
+    /** The position of the key in {@link #bytes}. */
     int keyAt;
 
     int keyLength;
 
-    /** The place of the record: handle of the segment, offset there, and length. */
+    /** The record's location: segment handle, offset and length. */
     int segment;
 
     int offset;
@@ -37,13 +38,13 @@ abstract class KeyRun {
         this.maxSequence = maxSequence;
     }
 
-    /** Goes to the first key within the bounds, in their direction; false if there is none. */
+    /** Seeks to the first key within the bounds, in scan order. Returns false if there is none. */
     abstract boolean seek(Bounds bounds) throws IOException;
 
-    /** Goes to the next key in that direction; false at the end. */
+    /** Advances to the next key, or returns false at the end. */
     abstract boolean next() throws IOException;
 
-    /** Holds the key. */
+    /** Returns the array that holds the current key. */
     abstract byte[] bytes() throws IOException;
 
     final int compareKey(KeyRun other) throws IOException {

@@ -12,8 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of an open store in order. Segments only name keys; each is then looked up like any other read, so a merge
- * that moves records meanwhile hides nothing.
+ * The {@link RangeSource} of an open store. The segments supply only candidate keys, and each is then looked up like
+ * any other read, so a concurrent merge cannot hide a key.
  */
 public final class LiveKeys implements RangeSource {
 
@@ -22,7 +22,7 @@ public final class LiveKeys implements RangeSource {
     private final Timeline timeline;
     private final SortedKeys sorted;
 
-    /** In a read-only store, the first segment at the last walk. A full refresh replaces all segment objects. */
+    /** For a read-only store, the first segment at the last scan. A full refresh replaces all segment objects. */
     private volatile @Nullable Segment firstSegment;
 
     public LiveKeys(ReadPath reads, EventDispatcher events, Timeline timeline) {
@@ -53,7 +53,7 @@ public final class LiveKeys implements RangeSource {
         }
     }
 
-    /** The sorted keys, which snapshots build on. */
+    /** The sorted runs, which snapshots share. */
     public SortedKeys sorted() {
         return sorted;
     }
@@ -69,7 +69,7 @@ public final class LiveKeys implements RangeSource {
         }
     }
 
-    /** Lists the segments last, so that they hold all that was published by then. */
+    /** Lists the segments last, so that they contain everything published up to then. */
     private SortedKeys.View view() {
         long published = timeline.published().getAsLong();
         long now = timeline.now().getAsLong();
@@ -77,7 +77,7 @@ public final class LiveKeys implements RangeSource {
                 published, now, reads.segments().stream().map(LiveKeys::part).toList());
     }
 
-    /** The hint of a segment that an open has found without one may still have to be written. */
+    /** A hint that was missing at open may not have been rebuilt yet. */
     private static SortedKeys.Part part(Segment segment) {
         boolean hinted = segment.state() == Segment.State.SEALED && segment.hintBytes() == 0;
         return new SortedKeys.Part(segment, segment.length(), hinted);
@@ -105,7 +105,7 @@ public final class LiveKeys implements RangeSource {
     @Override
     public void close() {}
 
-    /** Closes all files when the store is closed. */
+    /** Closes all files. Called when the store is closed. */
     public void end() {
         sorted.close();
     }

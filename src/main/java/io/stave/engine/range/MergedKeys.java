@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.Collection;
 
 /**
- * Merges sorted runs into one walk that shows each key once, with its newest record, unless a {@link DeadKeyFilter}
- * finds it dead. A binary heap whose top is the run with the next key. Not thread-safe.
+ * A k-way merge of sorted runs. Returns each key once, with its latest record, unless a {@link DeadKeyFilter} finds it
+ * dead. The runs are kept in a binary heap ordered by their current keys. Not thread-safe.
  */
 public final class MergedKeys {
 
@@ -41,12 +41,12 @@ public final class MergedKeys {
         }
     }
 
-    /** Goes to the next key that may be live; false if there is none within the bounds. */
+    /** Advances to the next possibly live key, or returns false at the end of the bounds. */
     boolean next() throws IOException {
         while (size > 0) {
             KeyRun top = heap[0];
             byte[] reached = Arrays.copyOfRange(top.bytes(), top.keyAt, top.keyAt + top.keyLength);
-            if (bounds.isBehind(reached)) {
+            if (bounds.isPastEnd(reached)) {
                 size = 0;
                 break;
             }
@@ -74,7 +74,7 @@ public final class MergedKeys {
         return false;
     }
 
-    /** Moves all runs past a key and keeps its newest record; returns how many records there were. */
+    /** Advances all runs past a key and keeps its latest record. Returns the number of records consumed. */
     private int takeNewest(byte[] reached) throws IOException {
         int entries = 0;
         sequence = 0;
@@ -97,7 +97,7 @@ public final class MergedKeys {
         sink(0);
     }
 
-    /** A lower bound of the sequences that the walk can still show, the present key included. */
+    /** A lower bound on the sequences that the scan can still return, including the current key's. */
     private long oldestRemaining() throws IOException {
         long oldest = sequence;
         byte[] to = bounds.to();
@@ -140,12 +140,12 @@ public final class MergedKeys {
         return bounds.descending() ? order > 0 : order < 0;
     }
 
-    /** The present key, in an array of its own. */
+    /** The current key, in a fresh array. */
     public byte[] key() {
         return key;
     }
 
-    /** The handle of the segment that holds the newest record of the key. */
+    /** The handle of the segment that holds the key's latest record. */
     public int segment() {
         return segment;
     }
@@ -155,22 +155,19 @@ public final class MergedKeys {
         return offset;
     }
 
-    /** The length of that record. */
     public int length() {
         return length;
     }
 
-    /** Its sequence. */
     public long sequence() {
         return sequence;
     }
 
-    /** Whether it is a tombstone. */
     public boolean tombstone() {
         return tombstone;
     }
 
-    /** Its expiry in epoch milliseconds, or {@link io.stave.engine.format.segment.RecordFormat#NO_EXPIRY}. */
+    /** The record's expiry in epoch milliseconds, or {@link io.stave.engine.format.segment.RecordFormat#NO_EXPIRY}. */
     public long expiry() {
         return expiry;
     }

@@ -15,21 +15,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks over the keys of a range and looks each of them up. It only has to remember the last key: if a merge deletes
- * what it reads, it opens the rest of the range again.
+ * Iterates over the keys of a range and looks each one up. Its position is just the last key, so if a merge deletes a
+ * segment that it is reading, it reopens the rest of the range.
  */
 final class RangeCursor<T> implements Range.Cursor<T> {
 
     private final RangeSource source;
-    private final Look<T> look;
+    private final Lookup<T> look;
     private final Set<String> damagedSegments = new HashSet<>();
 
-    /** The range as it was opened first. */
+    /** The original bounds. */
     private final Bounds bounds;
 
     private @Nullable MergedKeys keys;
 
-    /** The last key that was reached, and whether it is still to be looked up. */
+    /** The last key reached, and whether it has yet to be looked up. */
     private byte @Nullable [] last;
 
     private boolean pending;
@@ -38,13 +38,13 @@ final class RangeCursor<T> implements Range.Cursor<T> {
     private @Nullable RuntimeException damage;
     private boolean closed;
 
-    /** Looks up a key; returns what to show, or null if the key is absent. */
-    interface Look<T> {
+    /** Looks up a key. Returns the cursor's element, or null if the key is absent. */
+    interface Lookup<T> {
         @Nullable
         T at(MergedKeys keys) throws IOException;
     }
 
-    RangeCursor(RangeSource source, Bounds bounds, Look<T> look) {
+    RangeCursor(RangeSource source, Bounds bounds, Lookup<T> look) {
         this.source = source;
         this.bounds = bounds;
         this.look = look;
@@ -83,7 +83,7 @@ final class RangeCursor<T> implements Range.Cursor<T> {
                     if (!open.next()) {
                         return false;
                     }
-                    last = open.key().clone(); // the caller may change the key that it gets
+                    last = open.key().clone(); // the caller may modify the key it receives
                     pending = true;
                 }
                 found = look.at(open);
@@ -92,7 +92,7 @@ final class RangeCursor<T> implements Range.Cursor<T> {
                     return true;
                 }
             } catch (SegmentReplacedException e) {
-                keys = null; // the rest is opened again
+                keys = null; // reopen the rest of the range
             } catch (CorruptionException
                     | KeyCollisionException
                     | ValueTooLargeException
@@ -102,9 +102,9 @@ final class RangeCursor<T> implements Range.Cursor<T> {
                 throw e;
             } catch (IOException e) {
                 if (!pending) {
-                    keys = null; // it may be in the middle of a step
+                    keys = null; // it may have failed in mid-step
                 }
-                throw new StoreIOException("reading keys in order failed: " + FileErrors.describe(e), e);
+                throw new StoreIOException("range scan failed: " + FileErrors.describe(e), e);
             }
         }
     }
@@ -113,7 +113,7 @@ final class RangeCursor<T> implements Range.Cursor<T> {
     public byte @Nullable [] skipDamage() {
         RuntimeException met = damage;
         if (met == null) {
-            throw new IllegalStateException("there is no damage to be skipped: the last call has met none");
+            throw new IllegalStateException("no damage to skip: the previous call did not encounter any");
         }
         damage = null;
         if (pending) {

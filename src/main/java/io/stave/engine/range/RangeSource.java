@@ -5,28 +5,28 @@ import java.io.IOException;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The keys of a store or of a snapshot, for one cursor. */
+/** Supplies one range cursor with the keys of a store or snapshot. */
 public interface RangeSource {
 
     /** Throws if the store or snapshot is closed. */
     void ensureOpen();
 
     /**
-     * Opens a walk over the keys between two bounds. It may also show keys that are absent.
+     * Opens an iterator over the keys within the bounds. It may also return keys that are absent.
      *
-     * @param damaged the names of segments that may be read only up to their damage
-     * @throws io.stave.CorruptionException if damage hides which keys another segment has
-     * @throws SegmentReplacedException if a merge has replaced a segment meanwhile
+     * @param damaged the names of segments to read only up to their first corrupt record
+     * @throws io.stave.CorruptionException if corruption in another segment hides some of its keys
+     * @throws SegmentReplacedException if a merge has replaced a segment concurrently
      */
     MergedKeys open(Bounds bounds, Set<String> damaged) throws IOException;
 
-    /** Whether the present key of {@code keys} exists. */
+    /** Whether the current key of {@code keys} exists. */
     boolean contains(MergedKeys keys) throws IOException;
 
-    /** Returns the entry of the present key, or null if it is absent. */
+    /** Returns the entry of the current key, or null if it is absent. */
     @Nullable
     Entry entry(MergedKeys keys) throws IOException;
 
-    /** Frees what the cursor needed. */
+    /** Releases the cursor's resources. */
     void close();
 }

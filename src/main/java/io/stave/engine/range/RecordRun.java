@@ -7,24 +7,25 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * A run of records that lie in a segment in another order. It knows their offsets and reads each key from the segment.
+ * A {@link KeyRun} over unsorted records in a segment. It keeps their offsets in key order and reads each key from the
+ * segment.
  */
 final class RecordRun extends KeyRun {
 
-    /** Enough for header, expiry and most keys. */
-    private static final int USUAL = 128;
+    /** Enough for the header, the expiry and most keys. */
+    private static final int INITIAL_BUFFER_SIZE = 128;
 
     private final ReadableFile file;
     private final int[] offsets;
-    private ByteBuffer record = allocate(USUAL);
+    private ByteBuffer record = allocate(INITIAL_BUFFER_SIZE);
     private boolean descending;
     private int at;
 
     /**
-     * The records of a run. Immutable, and shared by all walks.
+     * The records of a run. Immutable and shared by all scans.
      *
-     * @param offsets sorted by the keys there
-     * @param end this run and the earlier ones cover the segment up to this offset
+     * @param offsets the record offsets, sorted by key
+     * @param end the offset up to which this run and the earlier ones cover the segment
      */
     @SuppressWarnings("ArrayRecordComponent") // never compared
     record Records(int[] offsets, long minSequence, long maxSequence, long end) {}

@@ -9,8 +9,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A segment as a file. While it is part of the store it is read through its mapping, which costs no system call and
- * works even if the file was deleted.
+ * A file view of a segment. While the segment is part of the store it is read through its mapping, which needs no
+ * system call and works even if the file was deleted.
  */
 public final class SegmentFile implements ReadableFile {
 
@@ -61,13 +61,13 @@ public final class SegmentFile implements ReadableFile {
         return open;
     }
 
-    /** Not supported: the segment is mapped already. */
+    /** Not supported, because the segment is already mapped. */
     @Override
     public Mapping map(long position, long length) {
         throw new UnsupportedOperationException(name() + " is mapped already");
     }
 
-    /** Does nothing: whatever {@link Replaced} has opened is closed by its owner. */
+    /** Does nothing. A file opened by {@link Replaced} is closed by its owner. */
     @Override
     public void close() {}
 }

@@ -20,31 +20,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a segment in order. A sealed segment has them sorted in its hint.
+ * The sorted keys of one segment. A sealed segment's hint provides them.
  *
- * <p>Without a usable hint they are sorted here, which takes four bytes for each record: its offset. When more was
- * appended since the last call, only that is read and sorted.
+ * <p>Without a usable hint they are sorted in memory, at four bytes per record for its offset. When the segment grows,
+ * only the new records are read and sorted.
  */
 final class SegmentKeys {
 
-    /** Runs of fewer records are merged with the run before, unless that is much longer. */
-    private static final int LONG = 1 << 17;
+    /** A run with fewer records is merged into its predecessor, unless that is much longer. */
+    private static final int MAX_MERGED_RUN = 1 << 17;
 
     private final StoreDirectory directory;
     private final Segment segment;
     private final ReadableFile file;
     private final boolean keepOpen;
 
-    // Written while this is locked, and by close without the lock.
+    // Written under this object's lock, except by close.
     private volatile @Nullable SortedHint hint;
-    private volatile boolean hintIsNoUse;
+    private volatile boolean hintUnusable;
 
     // Guarded by this.
     private final List<Records> runs = new ArrayList<>();
     private long end = SegmentHeader.LENGTH;
     private @Nullable CorruptionException damage;
 
-    /** {@code keepOpen} says whether the file of the hint may stay open until {@link #close}. */
+    /** {@code keepOpen} is whether the hint file may stay open until {@link #close}. */
     SegmentKeys(StoreDirectory directory, Segment segment, ReadableFile file, boolean keepOpen) {
         this.directory = directory;
         this.segment = segment;
@@ -53,11 +53,11 @@ final class SegmentKeys {
     }
 
     /**
-     * Adds runs that together have all keys of the part of the segment that counts.
+     * Adds runs that together contain all keys in the given part of the segment.
      *
-     * @param walk to read records with
-     * @param evenIfDamaged whether keys behind damage may be left out
-     * @throws CorruptionException if a record does not verify: nothing tells which keys lie behind it
+     * @param walk the scanner to read records with
+     * @param evenIfDamaged whether keys after a corrupt record may be omitted
+     * @throws CorruptionException if a record fails verification, which hides the keys after it
      */
     synchronized void addTo(List<KeyRun> all, SortedKeys.Part part, SegmentWalk walk, boolean evenIfDamaged)
             throws IOException {
@@ -85,7 +85,7 @@ final class SegmentKeys {
         }
     }
 
-    /** Starts with the runs that the store has sorted of the first {@code length} bytes of the same active segment. */
+    /** Reuses the runs that the store has sorted for the first {@code length} bytes of the same active segment. */
     synchronized void startFrom(SegmentKeys store, long length, SegmentWalk walk) throws IOException {
         if (runs.isEmpty()) {
             for (Records run : store.runsWithin(length, walk)) {
@@ -109,13 +109,13 @@ final class SegmentKeys {
         return hint != null;
     }
 
-    /** Whether the runs in memory could be dropped, because the segment has got its hint since. */
+    /** Whether the in-memory runs can be dropped because the segment has since been sealed. */
     boolean isOutdated() {
-        return hint == null && !hintIsNoUse && segment.state() == Segment.State.SEALED;
+        return hint == null && !hintUnusable && segment.state() == Segment.State.SEALED;
     }
 
     private @Nullable SortedHint sortedHint() throws IOException {
-        if (hintIsNoUse) {
+        if (hintUnusable) {
             return null;
         }
         SortedHint open = hint;
@@ -125,20 +125,20 @@ final class SegmentKeys {
         try {
             open = SortedHint.open(this::openHint, keepOpen);
             if (open == null) {
-                hintIsNoUse = true;
+                hintUnusable = true;
                 readUnsortedHint();
                 return null;
             }
         } catch (BadHintException e) {
-            hintIsNoUse = true; // the segment is read instead
+            hintUnusable = true; // fall back to the segment
             return null;
         }
         hint = open;
         runs.clear();
         end = SegmentHeader.LENGTH;
         damage = null;
-        if (hintIsNoUse) {
-            close(); // closed meanwhile; whoever walks over the hint notices
+        if (hintUnusable) {
+            close(); // closed concurrently; scans of the hint will notice
         }
         return open;
     }
@@ -147,7 +147,7 @@ final class SegmentKeys {
         return HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest());
     }
 
-    /** Reads the keys of a hint in the older format without an order. It is shorter than the segment, at least. */
+    /** Reads the keys from a hint in the old, unsorted format, which is still smaller than the segment. */
     private void readUnsortedHint() throws IOException, BadHintException {
         if (end > SegmentHeader.LENGTH) {
             return;
@@ -169,17 +169,17 @@ final class SegmentKeys {
     }
 
     /**
-     * Gives up the hint, which may have been deleted by a merge; from now on the segment is read. Returns what makes
-     * the cursor start again behind its last key.
+     * Abandons the hint, which a merge may have deleted, and reads the segment from now on. Returns the exception that
+     * makes the cursor restart after its last key.
      */
     SegmentReplacedException hintFailed(BadHintException failure) {
         close();
         return new SegmentReplacedException(segment.name(), failure);
     }
 
-    /** Closes the hint. Whoever is still walking over it starts again. */
+    /** Closes the hint. Scans that are still using it restart. */
     void close() {
-        hintIsNoUse = true;
+        hintUnusable = true;
         SortedHint open = hint;
         if (open != null) {
             hint = null;
@@ -222,7 +222,7 @@ final class SegmentKeys {
                 record.keyLength());
     }
 
-    /** Adds a run of the newest record of each key in the sorter. */
+    /** Adds a run with the latest record of each key in the sorter. */
     private void addRun(HintSorter sorter, long runEnd) throws IOException {
         sorter.sort();
         int[] run = new int[sorter.count()];
@@ -235,7 +235,7 @@ final class SegmentKeys {
             minSequence = Math.min(minSequence, entry.sequence());
             maxSequence = Math.max(maxSequence, entry.sequence());
             boolean another = i == 0 || !sorter.isRepeated(i - 1);
-            if (another || entry.sequence() > newest) { // what a merge has written is not in the order of sequences
+            if (another || entry.sequence() > newest) { // merge output is not in sequence order
                 newest = entry.sequence();
                 run[another ? keys++ : keys - 1] = entry.offset();
             }
@@ -247,15 +247,15 @@ final class SegmentKeys {
     }
 
     /**
-     * Adds a run, merged with earlier ones so that there are few: each record is merged about once for every doubling
-     * of the records.
+     * Adds a run, merging it with earlier ones to keep their number low. Each record is merged about once per doubling
+     * of the record count.
      */
     private void addRun(Records run) throws IOException {
         Records merged = run;
         int left = runs.size();
-        while (left > 0 && merged.offsets().length < LONG) {
+        while (left > 0 && merged.offsets().length < MAX_MERGED_RUN) {
             Records last = runs.get(left - 1);
-            if (last.offsets().length >= LONG || last.offsets().length > 2 * merged.offsets().length) {
+            if (last.offsets().length >= MAX_MERGED_RUN || last.offsets().length > 2 * merged.offsets().length) {
                 break;
             }
             merged = merge(last, merged);

@@ -22,20 +22,20 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of several segments in order. They are sorted when needed, and kept. Thread-safe: a call waits while another
- * one sorts the same segment.
+ * The sorted keys of a set of segments, built on demand and cached. Thread-safe; a call blocks while another sorts the
+ * same segment.
  *
- * <p>Walks remember the {@link DeadRanges} that they cross, and later walks skip them. A snapshot starts with the
- * ranges that its store knew when it was opened. It passes those it finds on to the store, but never receives later
- * ones: what has died since is still live in the snapshot.
+ * <p>Scans record the {@link DeadRanges} that they cross, and later scans skip them. A snapshot starts with the ranges
+ * its store knew when it was opened. It passes new ones on to the store but never receives any, because records that
+ * have died since are still live in the snapshot.
  */
 public final class SortedKeys implements AutoCloseable {
 
     /**
-     * The hints of so many segments stay open; others are opened again for each block. Of few file handles they take
-     * one in 32, for a server has to serve its connections with the others.
+     * The maximum number of hints kept open; others are reopened for each block. Limited to 1/32 of the file descriptor
+     * limit, since a server needs the rest for its connections.
      */
-    private static final long MOST_OPEN = Math.min(256, FileHandles.limit() / 32);
+    private static final long MAX_OPEN_HINTS = Math.min(256, FileHandles.limit() / 32);
 
     private final StoreDirectory directory;
     private final Function<Segment, ReadableFile> files;
@@ -43,28 +43,29 @@ public final class SortedKeys implements AutoCloseable {
     private final AtomicReference<@Nullable SegmentWalk> spareWalk = new AtomicReference<>();
     private final AtomicReference<DeadRanges> dead;
 
-    /** The keys of the store, if these are a snapshot's. */
+    /** For a snapshot, the sorted keys of its store. */
     private final @Nullable SortedKeys store;
 
     private volatile boolean closed;
 
     /**
-     * The part of a segment that counts.
+     * The part of a segment to scan.
      *
-     * @param length the records below this offset
-     * @param hintCounts whether only the newest record of each key in the whole segment counts, and the hint is written
+     * @param length only records below this offset are included
+     * @param hintCounts whether the hint can be used: it exists, and only the latest record of each key in the segment
+     *     matters
      */
     public record Part(Segment segment, long length, boolean hintCounts) {}
 
     /**
-     * What a walk reads.
+     * The data that one scan reads.
      *
-     * @param published the parts hold all records up to this sequence, and those are published; 0 if that is not known
-     * @param time decides what has expired, in epoch milliseconds
+     * @param published the parts contain all records up to this sequence, and those are published; 0 if unknown
+     * @param time the time that determines expiry, in epoch milliseconds
      */
     public record View(long published, long time, List<Part> parts) {}
 
-    /** {@code files} opens segments, which stay open as long as this is used. */
+    /** {@code files} opens segments, which stay open while this object is in use. */
     SortedKeys(StoreDirectory directory, Function<Segment, ReadableFile> files) {
         this(directory, files, null);
     }
@@ -76,7 +77,7 @@ public final class SortedKeys implements AutoCloseable {
         this.dead = new AtomicReference<>(store == null ? DeadRanges.NONE : store.dead.get());
     }
 
-    /** Creates the keys of a snapshot of this store. Must be called at the snapshot's point in time. */
+    /** Creates the sorted keys for a snapshot of this store. Must be called at the snapshot's point in time. */
     public SortedKeys forSnapshot(Function<Segment, ReadableFile> snapshotFiles) {
         return new SortedKeys(directory, snapshotFiles, this);
     }
@@ -84,8 +85,8 @@ public final class SortedKeys implements AutoCloseable {
     /**
      * Merges the keys of all parts of a view.
      *
-     * @param damaged the names of segments that may be read only up to their damage
-     * @throws CorruptionException if another segment is damaged, which hides some of its keys
+     * @param damaged the names of segments to read only up to their first corrupt record
+     * @throws CorruptionException if corruption in another segment hides some of its keys
      */
     public MergedKeys merge(Supplier<View> current, Bounds bounds, Set<String> damaged) throws IOException {
         DeadRanges known = Objects.requireNonNull(dead.get()); // before the view is taken: see DeadKeyFilter
@@ -110,12 +111,12 @@ public final class SortedKeys implements AutoCloseable {
         }
         forgetOthers(view.parts);
         if (closed) {
-            close(); // meanwhile
+            close(); // closed concurrently
         }
         return new MergedKeys(bounds, runs, filter);
     }
 
-    /** A segment with runs in memory is not skipped, so that they are replaced once it has a hint. */
+    /** A segment with in-memory runs is never skipped, so that they are dropped once it has a hint. */
     private boolean isSkipped(Segment segment, DeadKeyFilter filter) {
         if (filter.start(segment.maxSequence()) != null) {
             return false;
@@ -131,7 +132,7 @@ public final class SortedKeys implements AutoCloseable {
         }
     }
 
-    /** If only snapshots read in order, nothing else drops the runs of the segments that were active before. */
+    /** Drops the runs of formerly active segments, which nothing else does if only snapshots run range scans. */
     private SegmentKeys keysOfActive(Segment segment) {
         bySegment.forEach((id, keys) -> {
             if (keys.isOutdated()) {
@@ -141,7 +142,6 @@ public final class SortedKeys implements AutoCloseable {
         return keysOf(segment);
     }
 
-    /** Forgets the dead ranges. */
     void forgetDeadRanges() {
         dead.set(DeadRanges.NONE);
     }
@@ -149,10 +149,10 @@ public final class SortedKeys implements AutoCloseable {
     private SegmentKeys keysOf(Segment segment) {
         return bySegment.computeIfAbsent(
                 segment.id(),
-                id -> new SegmentKeys(directory, segment, files.apply(segment), bySegment.size() < MOST_OPEN));
+                id -> new SegmentKeys(directory, segment, files.apply(segment), bySegment.size() < MAX_OPEN_HINTS));
     }
 
-    /** Forgets segments that merges have replaced. Whoever still needs one creates it again. */
+    /** Evicts segments that merges have replaced. They are rebuilt on demand if still needed. */
     private void forgetOthers(List<Part> parts) {
         if (bySegment.size() > parts.size()) {
             Set<Long> ids = parts.stream().map(part -> part.segment.id()).collect(Collectors.toSet());
@@ -171,7 +171,7 @@ public final class SortedKeys implements AutoCloseable {
         }
     }
 
-    /** Closes all files; walks over them notice. */
+    /** Closes all files. Scans in progress will notice. */
     @Override
     public void close() {
         closed = true;

@@ -5,7 +5,7 @@ import io.stave.Range;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The range object of the user. */
+/** The implementation of {@link Range}, for both stores and snapshots. */
 public final class StoreRange implements Range {
 
     private final Supplier<RangeSource> sources;
@@ -16,7 +16,7 @@ public final class StoreRange implements Range {
         this.bounds = bounds;
     }
 
-    /** See {@link io.stave.StaveReader#range}; each cursor gets a source of its own. */
+    /** See {@link io.stave.StaveReader#range}. Each cursor gets its own source. */
     public static Range between(Supplier<RangeSource> sources, byte @Nullable [] from, byte @Nullable [] to) {
         return new StoreRange(sources, Bounds.between(from, to));
     }

@@ -1,4 +1,4 @@
-/** Keys in order: sorted runs of keys, one or more for each segment, and the walk that merges them. */
+/** Range scans: one or more sorted runs of keys per segment, and the iterator that merges them. */
 @NullMarked
 package io.stave.engine.range;
 

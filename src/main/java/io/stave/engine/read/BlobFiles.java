@@ -11,10 +11,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 
-/** Opens large values, and reads them whole. */
+/** Opens blob files and reads whole blobs. */
 public final class BlobFiles {
 
-    /** The longest array that every JVM can make. */
+    /** The maximum array length that every JVM supports. */
     private static final int MAX_ARRAY = Integer.MAX_VALUE - 8;
 
     private final StoreDirectory directory;
@@ -22,10 +22,9 @@ public final class BlobFiles {
     private final boolean ofOtherProcess;
 
     /**
-     * Opens the blobs of the store in a directory.
+     * Creates an opener for the blobs in a store directory.
      *
-     * @param ofOtherProcess whether another process writes the store, and may delete blobs that readers here are about
-     *     to open
+     * @param ofOtherProcess whether another process writes the store, and may delete a blob before it is opened here
      */
     public BlobFiles(StoreDirectory directory, EventDispatcher events, boolean ofOtherProcess) {
         this.directory = directory;
@@ -34,25 +33,25 @@ public final class BlobFiles {
     }
 
     /**
-     * Opens the blob that the value of a record refers to.
+     * Opens the blob that a record's value refers to.
      *
-     * @throws CorruptionException if it is damaged or missing, or the value is no reference
-     * @throws StoreIOException if it cannot be read
+     * @throws CorruptionException if the blob is corrupt or missing, or the value is not a valid reference
+     * @throws StoreIOException if the blob cannot be read
      */
     public BlobFile open(byte[] value) {
         return open(reference(value));
     }
 
     /**
-     * Decodes the value of a record that refers to a blob.
+     * Decodes a record's value as a blob reference.
      *
-     * @throws CorruptionException if it is no reference
+     * @throws CorruptionException if it is not a valid reference
      */
     public BlobReference reference(byte[] value) {
         return BlobReference.decode(value, directory.path().toString(), 0);
     }
 
-    /** Opens a blob; throws as {@link #open(byte[])}. */
+    /** Opens a blob, throwing the same exceptions as {@link #open(byte[])}. */
     public BlobFile open(BlobReference reference) {
         try {
             return BlobFile.open(directory, reference);
@@ -77,9 +76,9 @@ public final class BlobFiles {
     /**
      * Reads a whole blob and closes it.
      *
-     * @throws ValueTooLargeException if no array can hold it
+     * @throws ValueTooLargeException if it is too long for an array
      */
-    public byte[] whole(BlobFile blob) {
+    public byte[] readAll(BlobFile blob) {
         BlobReference reference = blob.reference();
         try (blob) {
             if (reference.length() > MAX_ARRAY) {

@@ -37,13 +37,13 @@ final class ColdPageLoader {
     static final int FIRST_CHECKS = 128;
 
     /**
-     * The maximum number of pending checks. A cold record that is found by sampling causes this many, because it stands
-     * for a whole period of unchecked reads. So the checks take about as long as the faults that they avoid, and a
-     * thread keeps checking if one read in {@link #CHECKS_AFTER_COLD} is cold.
+     * The maximum number of pending checks. A cold record found by sampling schedules this many, because it represents
+     * a whole period of unchecked reads. The checks then cost about as much as the faults they avoid, and a thread
+     * keeps checking as long as one read in {@link #CHECKS_AFTER_COLD} is cold.
      */
     static final int MAX_CHECKS = SAMPLE_PERIOD * CHECKS_AFTER_COLD;
 
-    /** If the start of a long record is cached, the rest is too, or readahead suits it. */
+    /** If the start of a long record is cached, either the rest is too or readahead is appropriate. */
     private static final int CHECKED_LENGTH = 64 * 1024;
 
     private int untilSample = SAMPLE_PERIOD;
@@ -51,7 +51,7 @@ final class ColdPageLoader {
     /** How many reads are still to be checked. */
     private int checksLeft = FIRST_CHECKS;
 
-    /** Whether there was no memory to read into. Each retry would cost a garbage collection and half a second. */
+    /** Whether allocating the read buffer has failed. Each retry would cost a garbage collection and half a second. */
     private boolean outOfMemory;
 
     /** Called when the record at {@code offset} is about to be read. */

@@ -4,15 +4,15 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.keydir.Location;
 
 /**
- * The version and the place of a key's record when it was read, for a condition that is decided later.
+ * The version and location of a key's record at the time it was read, for evaluating a condition later.
  *
  * @param segment the handle of the segment
- * @param offset the offset of the record there
- * @param version its sequence
- * @param expiry when it expires, perhaps in the past, or {@link RecordFormat#NO_EXPIRY}
+ * @param offset the record's offset in the segment
+ * @param version the record's sequence
+ * @param expiry the expiry, possibly in the past, or {@link RecordFormat#NO_EXPIRY}
  */
 public record ObservedVersion(int segment, int offset, long version, long expiry) {
-    public boolean liesAt(Location at) {
+    public boolean isAt(Location at) {
         return segment == at.segment && offset == at.offset;
     }
 }

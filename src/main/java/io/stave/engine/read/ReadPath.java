@@ -21,8 +21,8 @@ import io.stave.engine.io.PerThread;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.Key;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.Keydir;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
@@ -36,18 +36,16 @@ import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The read path: fingerprint, lookup in the keydir, one record copied out of a mapping and verified. Takes no lock and
- * waits for nothing (I11); the reader epoch keeps the table of the keydir and the mapping of the segment alive
- * meanwhile (I9).
+ * The read path: hashes the key, looks it up in the keydir, then copies one record out of a mapped segment and verifies
+ * it. It takes no locks and never blocks (I11). The reader epoch keeps the keydir table and the mapping alive for the
+ * duration of the read (I9).
  */
 public final class ReadPath {
 
-    /**
-     * The best number of keys for one call of {@link #prefetch}: about as many reads as a processor can have under way.
-     */
-    public static final int PREFETCHED_TOGETHER = 16;
+    /** The ideal number of keys per {@link #prefetch} call: about as many loads as a processor can have in flight. */
+    public static final int PREFETCH_BATCH = 16;
 
-    /** Each thread measures one get in 1,024: when these bits of its count are zero. */
+    /** Each thread samples the latency of one get in 1,024, when these bits of its counter are zero. */
     private static final int SAMPLE_MASK = 1024 - 1;
 
     private static final PerThread<Scratch> SCRATCH = new PerThread<>(Scratch::new);
@@ -64,29 +62,28 @@ public final class ReadPath {
     private volatile boolean closed;
 
     /**
-     * What reads look into. A reader takes the view once, inside the epoch, so that it sees either this one or the
-     * next.
+     * The state that reads use. A reader loads it once, inside the epoch, so it never mixes two views.
      *
-     * @param overlay changes that are looked up before the keydir, or null
-     * @param keydir the newest location of each key
-     * @param segments the segments that these locations point into
+     * @param overlay changes to consult before the keydir, or null
+     * @param keydir the latest location of each key
+     * @param segments the segments that those locations point into
      */
-    public record View(@Nullable Overlay overlay, Keydir keydir, LiveSegments segments) {
+    public record View(@Nullable Overlay overlay, KeyDirectory keydir, LiveSegments segments) {
 
-        /** Looks up a key; {@code into} is filled if it is there. */
+        /** Looks up a key, filling {@code into} if it is present. */
         public boolean find(long high, int low, Key key, Location into) {
             if (overlay != null) {
-                Overlay.Answer answer = overlay.find(high, low, into);
-                if (answer != Overlay.Answer.UNKNOWN) {
-                    return answer == Overlay.Answer.PRESENT;
+                Overlay.Result answer = overlay.find(high, low, into);
+                if (answer != Overlay.Result.UNKNOWN) {
+                    return answer == Overlay.Result.PRESENT;
                 }
             }
             return keydir.find(high, low, key, into);
         }
 
         /**
-         * Returns the segment of a location that was found in this view. It is there at least until the reader leaves
-         * the epoch.
+         * Returns the segment of a location found in this view. It stays mapped at least until the reader leaves the
+         * epoch.
          */
         Segment segmentOf(Location location) {
             Segment segment = segments.get(location.segment);
@@ -98,21 +95,21 @@ public final class ReadPath {
         }
     }
 
-    /** Objects that a read needs, kept for each thread so that a get allocates only the value. */
+    /** Per-thread objects, reused so that a get allocates only the value. */
     private static final class Scratch {
         final Fingerprint fingerprint = new Fingerprint();
         final Location location = new Location();
         final RecordReader reader = new RecordReader();
         final ColdPageLoader cold = new ColdPageLoader();
 
-        // Where the last record lay that turned out to have expired, if any.
+        // The location of the last record that was found to have expired, if any.
         boolean expired;
         int expiredSegment;
         int expiredOffset;
 
         private int gets;
 
-        /** Whether to measure this get. */
+        /** Whether to sample the latency of this get. */
         boolean measured() {
             return (++gets & SAMPLE_MASK) == 0;
         }
@@ -130,14 +127,12 @@ public final class ReadPath {
         this.view = new View(null, store.keydir(), store.segments());
     }
 
-    /**
-     * Makes reads look into {@code next}. Afterwards everything that only the previous view refers to may be retired.
-     */
+    /** Switches reads to {@code next}. Anything that only the previous view refers to can then be retired. */
     public void show(View next) {
         view = next;
     }
 
-    /** Returns the fingerprint of a key; valid until the calling thread asks for another one. */
+    /** Returns the fingerprint of a key, valid until the calling thread hashes another. */
     public Fingerprint fingerprint(KeyBytes key) {
         return scratchFor(key).fingerprint;
     }
@@ -167,7 +162,7 @@ public final class ReadPath {
         } finally {
             epoch.exit(slot);
         }
-        return blobs.whole(blob);
+        return blobs.readAll(blob);
     }
 
     /** The content of a record, and the open blob if the record refers to one. */
@@ -201,15 +196,15 @@ public final class ReadPath {
     }
 
     /**
-     * The content of a record.
+     * The contents of a record.
      *
-     * @param value the value, or a reference to a blob
-     * @param blob whether it is such a reference
-     * @param version the sequence of the record
+     * @param value the value, or a blob reference
+     * @param blob whether it is a blob reference
+     * @param version the record's sequence
      */
     public record Stored(byte[] value, boolean blob, long version) {}
 
-    /** Returns the content of a key's record without reading a large value; null if the key is absent. */
+    /** Returns the contents of a key's record without reading its blob, or null if the key is absent. */
     @Nullable
     public Stored stored(KeyBytes key) {
         Scratch scratch = scratchFor(key);
@@ -224,7 +219,7 @@ public final class ReadPath {
         return new Stored(found.content, blob != null, scratch.reader.sequence());
     }
 
-    /** Opens the value of a key for reading piece by piece; null if the key is absent. */
+    /** Opens the value of a key for streaming, or returns null if the key is absent. */
     @Nullable
     public BlobReader openReader(KeyBytes key) {
         Scratch scratch = scratchFor(key);
@@ -252,8 +247,8 @@ public final class ReadPath {
     }
 
     /**
-     * Lends the value to {@code reader}. That runs outside the epoch, so a slow one keeps only the mapping that it
-     * reads.
+     * Passes a view of the value to {@code reader}. The callback runs outside the epoch, so a slow one pins only the
+     * mapping it reads.
      */
     public <R extends @Nullable Object> @Nullable R read(KeyBytes key, ValueReader<R> reader) {
         Scratch scratch = scratchFor(key);
@@ -265,7 +260,7 @@ public final class ReadPath {
             BlobFile blob = found.blob;
             ByteBuffer value = blob == null
                     ? loan.value()
-                    : ByteBuffer.wrap(blobs.whole(blob)).asReadOnlyBuffer();
+                    : ByteBuffer.wrap(blobs.readAll(blob)).asReadOnlyBuffer();
             return reader.read(value, loan.sequence());
         }
     }
@@ -326,15 +321,16 @@ public final class ReadPath {
         }
     }
 
-    /** Takes back the last miss of the statistics: the absent key came from garbage in a segment, not from a caller. */
+    /** Removes the last miss from the statistics, because the key came from a dead record and not from a caller. */
     public void forgetMiss() {
         counters.misses.decrement();
     }
 
     /**
-     * Reads version and expiry of a key's record, expired or not, for a condition; null if there is none.
+     * Reads the version and expiry of a key's record for a condition, even if it has expired. Returns null if there is
+     * none.
      *
-     * @param evenIfDamaged whether to treat a record that cannot be read as present, instead of throwing
+     * @param evenIfDamaged whether to treat an unreadable record as present instead of throwing
      */
     @Nullable
     public ObservedVersion observe(long high, int low, KeyBytes key, boolean evenIfDamaged) {
@@ -369,9 +365,9 @@ public final class ReadPath {
     }
 
     /**
-     * Finds the location of a key in the keydir, without reading its segment, to compare or replace it. Leaves out the
-     * overlay: while a batch is being published readers may see a newer record, but a merge must still update the
-     * location in the keydir, because snapshots look there.
+     * Looks up a key's location in the keydir, in order to compare or replace it. The overlay is deliberately ignored:
+     * while a batch is being published readers may see a newer record, but a merge must still repoint the keydir entry
+     * because snapshots use it.
      */
     public boolean findPublished(long high, int low, Key key, Location into) {
         int slot = epoch.enter();
@@ -382,7 +378,9 @@ public final class ReadPath {
         }
     }
 
-    /** The same for a reader that the store does not wait for when it is closed; throws if it is. */
+    /**
+     * Like {@link #findPublished}, for callers that closing the store does not wait for. Throws if the store is closed.
+     */
     public boolean findWhileOpen(long high, int low, Key key, Location into) {
         int slot = epoch.enter();
         try {
@@ -393,10 +391,7 @@ public final class ReadPath {
         }
     }
 
-    /**
-     * Returns a copy of the record at a place, whether it is the newest of its key or not; null if a merge has replaced
-     * the segment.
-     */
+    /** Returns a copy of the record at a location, live or not, or null if a merge has replaced the segment. */
     public @Nullable RecordCursor record(Segment segment, int offset, int length) {
         Scratch scratch = SCRATCH.get();
         int slot = epoch.enter();
@@ -413,23 +408,22 @@ public final class ReadPath {
         }
     }
 
-    /** The directory of the store. */
     public StoreDirectory directory() {
         return directory;
     }
 
-    /** The segments that reads see now, by id. */
+    /** The segments currently visible to reads, ordered by id. */
     public List<Segment> segments() {
         ensureOpen();
         return view.segments.list();
     }
 
     /**
-     * Copies bytes of a segment until {@code target} is full or the segment ends.
+     * Copies bytes from a segment until {@code target} is full or the segment ends.
      *
-     * @param segment its handle
-     * @return the number of bytes; -1 if a merge has replaced the segment
-     * @throws IOException if the file system cannot deliver them
+     * @param segment the segment's handle
+     * @return the number of bytes copied, or -1 if a merge has replaced the segment
+     * @throws IOException if the file cannot be read
      */
     public int copy(int segment, ByteBuffer target, long position) throws IOException {
         int slot = epoch.enter();
@@ -451,22 +445,22 @@ public final class ReadPath {
     }
 
     /**
-     * Spares a random read through a segment's mapping the readahead of a page fault. Code that reads a mapping other
-     * than through this class calls this first, inside the reader epoch.
+     * Avoids the readahead that a page fault would cause for a random read. Code that reads a mapping directly must
+     * call this first, inside the reader epoch.
      */
     public void loadIfCold(Segment segment, int offset, int length) {
         SCRATCH.get().cold.before(directory, segment, offset, length);
     }
 
     /**
-     * Prefetches keys that are about to be looked up in the keydir; the caller must use the result somehow
-     * ({@link Keydir#prefetch}).
+     * Prefetches the keydir slots of keys that are about to be looked up. The caller must consume the result; see
+     * {@link KeyDirectory#prefetch}.
      */
     public long prefetch(int count, IntToLongFunction highs) {
         long read = 0;
         int slot = epoch.enter();
         try {
-            Keydir keydir = view.keydir;
+            KeyDirectory keydir = view.keydir;
             for (int i = 0; i < count; i++) {
                 read += keydir.prefetch(highs.applyAsLong(i));
             }
@@ -476,19 +470,19 @@ public final class ReadPath {
         return read;
     }
 
-    /** The present overlay, or null. */
+    /** The current overlay, or null. */
     @Nullable
     public Overlay overlay() {
         return view.overlay;
     }
 
-    /** Sets the overlay, or removes it; the leader of the write path only. */
+    /** Installs or removes the overlay. Write leader only. */
     public void overlay(@Nullable Overlay next) {
         View now = view;
         view = new View(next, now.keydir, now.segments);
     }
 
-    /** Refuses new reads; running ones go on. */
+    /** Rejects new reads. Reads in progress continue. */
     public void close() {
         closed = true;
     }
@@ -523,8 +517,8 @@ public final class ReadPath {
     }
 
     /**
-     * Whether the record that was just read has expired. Then the caller looks the key up once more, because it may
-     * have got a new value in time. If it still has the same location, it was absent when the clock was read.
+     * Whether the record just read has expired. If so, the caller looks the key up again, since it may have been
+     * overwritten before it expired. If the location is unchanged, the key was absent when the clock was read.
      */
     private boolean expired(Scratch scratch) {
         Location at = scratch.location;

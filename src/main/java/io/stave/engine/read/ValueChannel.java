@@ -16,7 +16,7 @@ import java.nio.channels.WritableByteChannel;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** A value that is read piece by piece, from memory or from a blob. */
+/** A {@link BlobReader} over an in-memory value or a blob file. */
 final class ValueChannel implements BlobReader {
 
     private final Source source;
@@ -31,12 +31,12 @@ final class ValueChannel implements BlobReader {
         this.expiry = expiry;
     }
 
-    /** For a value that was short enough to be copied whole. */
+    /** Creates a reader over a value that was copied into memory. */
     static ValueChannel of(byte[] value, long version, @Nullable Instant expiry) {
         return new ValueChannel(new InMemory(value), version, expiry);
     }
 
-    /** For a value in a blob. */
+    /** Creates a reader over a blob. */
     static ValueChannel of(BlobFile blob, EventDispatcher events, long version, @Nullable Instant expiry) {
         return new ValueChannel(new InBlob(blob, events), version, expiry);
     }
@@ -77,7 +77,7 @@ final class ValueChannel implements BlobReader {
 
     private static long checkPosition(long position) {
         if (position < 0) {
-            throw new IllegalArgumentException("a position is never negative: " + position);
+            throw new IllegalArgumentException("position must not be negative: " + position);
         }
         return position;
     }
@@ -102,14 +102,14 @@ final class ValueChannel implements BlobReader {
     }
 
     private static StoreIOException failed(IOException e) {
-        return new StoreIOException("a large value cannot be read: " + e.getMessage(), e);
+        return new StoreIOException("the blob cannot be read: " + e.getMessage(), e);
     }
 
     @Override
     public long transferTo(long from, long count, WritableByteChannel target) throws IOException {
         ensureOpen();
         if (count < 0) {
-            throw new IllegalArgumentException("a count is never negative: " + count);
+            throw new IllegalArgumentException("count must not be negative: " + count);
         }
         return source.transferTo(checkPosition(from), count, target);
     }
@@ -153,7 +153,7 @@ final class ValueChannel implements BlobReader {
         }
     }
 
-    /** The channel as a stream: they share the position. */
+    /** A stream view that shares the channel's position. */
     private final class Stream extends InputStream {
 
         @Override
@@ -189,23 +189,22 @@ final class ValueChannel implements BlobReader {
         }
     }
 
-    /** Where the bytes of the value come from. */
+    /** The storage behind the value. */
     private interface Source extends Closeable {
 
-        /** The length of the value. */
         long length();
 
         /**
-         * Copies at least one byte from {@code position}, which lies before the end; may stop before the buffer is
+         * Copies at least one byte from {@code position}, which must be before the end. May stop before the buffer is
          * full.
          */
         void read(ByteBuffer target, long position) throws IOException;
 
-        /** Passes bytes on to {@code target}; returns how many. */
+        /** Transfers bytes to {@code target} and returns their number. */
         long transferTo(long position, long count, WritableByteChannel target) throws IOException;
     }
 
-    /** A value that was short enough to be copied whole. */
+    /** A value that was copied into memory. */
     private static final class InMemory implements Source {
 
         private final byte[] value;
@@ -230,7 +229,7 @@ final class ValueChannel implements BlobReader {
             long total = Math.min(count, value.length - position);
             long done = 0;
             while (done < total) {
-                int length = (int) Math.min(ReadableFile.TRANSFER_PIECE, total - done);
+                int length = (int) Math.min(ReadableFile.TRANSFER_BUFFER_SIZE, total - done);
                 int written = target.write(ByteBuffer.wrap(value, (int) (position + done), length));
                 done += written;
                 if (written < length) {
@@ -244,7 +243,7 @@ final class ValueChannel implements BlobReader {
         public void close() {}
     }
 
-    /** A value in a blob. Keeps only the chunk that was read last, verified. */
+    /** A blob. Buffers only the most recently read chunk, after verifying it. */
     private static final class InBlob implements Source {
 
         private static final int NONE = -1;

@@ -6,7 +6,7 @@ import io.stave.StoredRecord;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Sums up the expired bytes of each segment, as a writer's sweep would. Ignores damage. */
+/** Totals the expired bytes of each segment, as a writer's sweep would. Ignores corruption. */
 final class ExpiredBytes implements StoredRecord.Visitor {
 
     private final Map<Long, Long> bytes = new HashMap<>();
@@ -21,8 +21,8 @@ final class ExpiredBytes implements StoredRecord.Visitor {
     @Override
     public void damaged(CorruptionException damage, long bytesLeftOut) {}
 
-    /** Returns the figures of a segment in which these bytes count as dead. */
-    SegmentStats in(SegmentStats stats) {
+    /** Returns the segment's statistics with its expired bytes counted as dead. */
+    SegmentStats applyTo(SegmentStats stats) {
         long expired = bytes.getOrDefault(stats.id(), 0L);
         return new SegmentStats(
                 stats.id(),

@@ -12,7 +12,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.keydir.CompactMaker;
+import io.stave.engine.keydir.CompactKeydirFactory;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.recovery.LogTailer;
@@ -26,12 +26,12 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Loads a view from scratch beside a live writer, as {@link Recovery} does for a store that nobody writes. Writes
- * nothing.
+ * Builds a {@link ReadView} from scratch while a writer may be active. It is the read-only counterpart of
+ * {@link Recovery}.
  *
- * <p>First it maps all segments and finds the end of the log, which takes little time. If a merge deletes a segment
- * meanwhile, that is tried again with the next MANIFEST. From then on the writer cannot disturb it: hints are advice,
- * and segments without one are read through their mappings.
+ * <p>It first maps all segments and finds the end of the log, which is quick. If a merge deletes a segment during that
+ * step, it is retried with the next MANIFEST. After that the writer cannot interfere: hint files are optional, and
+ * segments without one are scanned through their mappings.
  */
 final class FullRefresh {
 
@@ -43,19 +43,19 @@ final class FullRefresh {
     private final MappedSegments mappedSegments;
     private final boolean inline;
 
-    // What was mapped.
+    // Set by {@code pin}.
     private final List<ListedSegment> sealed = new ArrayList<>();
     private final List<UnsealedSegment> unsealedSegments = new ArrayList<>();
-    private final List<Part> parts = new ArrayList<>();
+    private final List<SyncedPrefix> parts = new ArrayList<>();
 
-    // What was loaded.
+    // Set by {@code load}.
     private int unsealedScanned;
     private long bytesScanned;
 
-    /** The synced part of an unsealed segment. */
-    private record Part(UnsealedSegment unsealed, long end, Mapping mapping) {}
+    /** The synced prefix of an unsealed segment. */
+    private record SyncedPrefix(UnsealedSegment unsealed, long end, Mapping mapping) {}
 
-    /** Frees replaced tables of the keydir through {@code retire}. */
+    /** Replaced keydir tables are freed through {@code retire}. */
     FullRefresh(
             StoreDirectory directory,
             KeyHash hash,
@@ -74,11 +74,11 @@ final class FullRefresh {
     }
 
     /**
-     * Maps what the MANIFEST lists, as far as it is synced.
+     * Maps the synced part of every segment in the MANIFEST.
      *
-     * @param thorough as in {@link LogTailer#ends}
-     * @throws java.nio.file.NoSuchFileException if a segment is not there any more
-     * @throws io.stave.CorruptionException if a segment is not what is listed
+     * @param thorough see {@link LogTailer#ends}
+     * @throws java.nio.file.NoSuchFileException if a segment has been deleted
+     * @throws io.stave.CorruptionException if a segment does not match its entry
      */
     void pin(boolean thorough) throws IOException {
         for (ListedSegment listed : manifest.segments()) {
@@ -93,20 +93,21 @@ final class FullRefresh {
         for (int i = 0; i < ends.length; i++) {
             UnsealedSegment unsealed = unsealedSegments.get(i);
             if (ends[i] > unsealed.shown()) {
-                parts.add(new Part(unsealed, ends[i], mappedSegments.pin(unsealed, ends[i])));
+                parts.add(new SyncedPrefix(unsealed, ends[i], mappedSegments.pin(unsealed, ends[i])));
             }
         }
     }
 
     /**
-     * Loads what was mapped. With more than {@code eagerKeys} keys, the caller must start the rest of the load.
+     * Loads the mapped segments. With more than {@code eagerKeys} keys, the caller must start the deferred load.
      *
-     * @throws io.stave.CorruptionException if something synced does not verify
+     * @throws io.stave.CorruptionException if synced data is corrupt
      */
     ReadView load(ProgressMeter progress, long eagerKeys) throws IOException {
         KeydirMemory memory = new KeydirMemory(directory, retire);
-        // Readers always use the compact keydir, whatever the writer has.
-        KeydirLoad.Settings settings = new KeydirLoad.Settings(new CompactMaker(memory), retire, inline, eagerKeys);
+        // Read-only stores always use the compact keydir, regardless of the writer's choice.
+        KeydirLoad.Settings settings =
+                new KeydirLoad.Settings(new CompactKeydirFactory(memory), retire, inline, eagerKeys);
         KeydirLoad load = new KeydirLoad(directory, mappedSegments::open, hash, settings, progress);
         try {
             load.loadNow(sealed);
@@ -148,7 +149,7 @@ final class FullRefresh {
 
     private List<Segment> replay(KeydirLoad load) throws IOException {
         List<Segment> segments = new ArrayList<>();
-        for (Part part : parts) {
+        for (SyncedPrefix part : parts) {
             UnsealedSegment unsealed = part.unsealed;
             ScanResult result = log.replay(unsealed, part.mapping, part.end, load.visitor(unsealed.id()));
             unsealed.show(part.end, Math.max(unsealed.lastShown(), result.maxSequence()));
@@ -165,10 +166,7 @@ final class FullRefresh {
         return segments;
     }
 
-    /**
-     * Describes what this refresh did when the store was opened. It has not recovered, sealed, cut or deleted anything:
-     * only writers do.
-     */
+    /** Returns the report for the initial open. Only writers seal, truncate or delete, so those fields are empty. */
     RecoveryReport report(ReadView view, Duration duration) {
 
         return new RecoveryReport(

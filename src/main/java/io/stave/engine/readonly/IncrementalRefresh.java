@@ -26,16 +26,15 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Turns a view into the next one if the writer has only appended since: all its segments still exist, and new ones
- * follow them in the log without a gap. Then only the new part of the log has to be read, in the order of the
- * sequences.
+ * Advances a {@link ReadView} by replaying only the new part of the log. This applies when the writer has only
+ * appended: all of the view's segments still exist, and new ones continue the log without a gap.
  *
- * <p>{@link #plan} only reads. {@link #carryOut} then shows all changes at once.
+ * <p>{@link #plan} only reads. {@link #apply} then publishes all changes atomically.
  */
 final class IncrementalRefresh {
 
-    /** With more changes a full refresh is faster, and the overlay would take more than 13 MB on the heap. */
-    private static final int MOST_CHANGES = 1 << 18;
+    /** Beyond this many changes, a full refresh is faster and the overlay would exceed 13 MB of heap. */
+    private static final int MAX_CHANGES = 1 << 18;
 
     private final StoreDirectory directory;
     private final KeyHash hash;
@@ -49,12 +48,12 @@ final class IncrementalRefresh {
     private final RefreshOverlay overlay = new RefreshOverlay();
     private final Fingerprint fingerprint = new Fingerprint();
 
-    /** Ends the reading when there are too many changes. */
+    /** Aborts the replay when there are too many changes. */
     private static final class TooManyChanges extends IOException {
         private static final long serialVersionUID = 1L;
     }
 
-    /** A segment of which more is to be shown: up to {@code end}, through {@code mapping}. */
+    /** A segment whose visible part grows to {@code end}, read through {@code mapping}. */
     private record Step(
             UnsealedSegment unsealedSegment,
             Mapping mapping,
@@ -78,20 +77,20 @@ final class IncrementalRefresh {
         return byId;
     }
 
-    private boolean relisted() {
+    private boolean manifestChanged() {
         return manifest != view.manifest();
     }
 
     /**
-     * Reads what is new.
+     * Reads the new records.
      *
      * @return false if a full refresh is needed instead
-     * @throws java.nio.file.NoSuchFileException if a segment does not exist any more
-     * @throws io.stave.CorruptionException if something synced does not verify
+     * @throws java.nio.file.NoSuchFileException if a segment has been deleted
+     * @throws io.stave.CorruptionException if synced data is corrupt
      */
     boolean plan(MappedSegments mappedSegments) throws IOException {
         unsealedSegments.addAll(view.unsealed());
-        if (relisted() && (!allStillListed() || !findNewSegments())) {
+        if (manifestChanged() && (!allStillListed() || !findNewSegments())) {
             return false;
         }
         List<UnsealedSegment> unsealed = unsealed();
@@ -121,7 +120,8 @@ final class IncrementalRefresh {
     }
 
     /**
-     * Whether all segments of the view are still listed, and sealed ones unchanged, so that no merge has replaced any.
+     * Whether no merge has replaced any of the view's segments: all are still listed, and the sealed ones are
+     * unchanged.
      */
     private boolean allStillListed() {
         for (ListedSegment known : view.manifest().segments()) {
@@ -133,7 +133,7 @@ final class IncrementalRefresh {
         return true;
     }
 
-    /** Finds the new segments; returns false if one of them does not continue a known one. */
+    /** Finds the new segments. Returns false if one of them does not continue a listed segment. */
     private boolean findNewSegments() throws IOException {
         Set<Long> known = byId(view.manifest()).keySet();
         for (ListedSegment entry : manifest.segments()) {
@@ -142,7 +142,7 @@ final class IncrementalRefresh {
             }
             try (ReadableFile file = directory.open(SegmentNames.segment(entry.id()))) {
                 SegmentHeader header = SegmentHeader.read(file, entry.storeId(), entry.id());
-                // Outputs of merges and the first segment of a new writer follow no other segment.
+                // Merge outputs and a new writer's first segment have no predecessor.
                 if (!listed.containsKey(header.predecessorId())) {
                     return false;
                 }
@@ -152,13 +152,16 @@ final class IncrementalRefresh {
         return true;
     }
 
-    /** Reads up to {@code end}; returns false if there are too many changes. */
+    /** Reads up to {@code end}. Returns false if there are too many changes. */
     private boolean read(UnsealedSegment unsealedSegment, Mapping mapping, long end) throws IOException {
         long[] tombstoneBytes = new long[1];
         ScanResult result;
         try {
             result = log.replay(
-                    unsealedSegment, mapping, end, record -> tombstoneBytes[0] += take(unsealedSegment, record));
+                    unsealedSegment,
+                    mapping,
+                    end,
+                    record -> tombstoneBytes[0] += addToOverlay(unsealedSegment, record));
         } catch (TooManyChanges e) {
             return false;
         }
@@ -167,9 +170,9 @@ final class IncrementalRefresh {
         return true;
     }
 
-    /** Adds a record to the overlay; returns its length if it is a tombstone, else 0. */
-    private int take(UnsealedSegment unsealedSegment, RecordCursor record) throws TooManyChanges {
-        if (overlay.count() >= MOST_CHANGES) {
+    /** Adds a record to the overlay. Returns its length if it is a tombstone, and otherwise 0. */
+    private int addToOverlay(UnsealedSegment unsealedSegment, RecordCursor record) throws TooManyChanges {
+        if (overlay.count() >= MAX_CHANGES) {
             throw new TooManyChanges();
         }
         hash.hash(record.buffer(), record.keyPosition(), record.keyLength(), fingerprint);
@@ -183,36 +186,35 @@ final class IncrementalRefresh {
         return 0;
     }
 
-    /** Whether there are any changes. */
-    boolean showsMore() {
+    boolean hasChanges() {
         return !steps.isEmpty();
     }
 
     /**
-     * Shows all changes at once and returns the new view.
+     * Publishes all changes atomically and returns the new view.
      *
-     * @param retire takes what releases a replaced mapping, and runs it when its readers have left
+     * @param retire runs a task once all current readers have left; used to release replaced mappings
      */
-    ReadView carryOut(ReadPath reads, Consumer<Runnable> retire) {
+    ReadView apply(ReadPath reads, Consumer<Runnable> retire) {
         long version = view.version();
         for (Step step : steps) {
-            showSegment(step, retire);
+            extendSegment(step, retire);
             step.unsealedSegment.show(step.end, step.lastSequence);
             version = Math.max(version, step.lastSequence);
         }
-        if (relisted()) {
-            takeOverStates();
+        if (manifestChanged()) {
+            updateSegmentStates();
         }
         if (overlay.count() > 0) {
             reads.show(new ReadPath.View(overlay, view.keydir(), view.segments()));
-            overlay.settle(view.keydir(), view.segments());
+            overlay.applyTo(view.keydir(), view.segments());
             reads.show(new ReadPath.View(null, view.keydir(), view.segments()));
         }
         return new ReadView(manifest, view.memory(), view.load(), view.segments(), unsealed(), version);
     }
 
-    /** Replaces the mapping first, because the new locations need it. */
-    private void showSegment(Step step, Consumer<Runnable> retire) {
+    /** Installs the longer mapping before any location that needs it is published. */
+    private void extendSegment(Step step, Consumer<Runnable> retire) {
         Segment segment = view.segments().get((int) step.unsealedSegment.id());
         if (segment == null) {
             segment = Segment.synced(
@@ -230,7 +232,7 @@ final class IncrementalRefresh {
         segment.addTombstone(step.tombstoneBytes);
     }
 
-    private void takeOverStates() {
+    private void updateSegmentStates() {
         for (Segment segment : view.segments().all()) {
             ListedSegment entry = Objects.requireNonNull(listed.get(segment.id()));
             if (entry.isSealed() && segment.state() != Segment.State.SEALED) {

@@ -19,24 +19,23 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The mappings for the next view of a read-only store. A mapped file stays readable when a merge of the writer deletes
- * it.
+ * Collects the mappings for a read-only store's next view. A mapped file stays readable after the writer's merge
+ * deletes it.
  *
- * <p>No mapping is longer than what is sealed or synced, because a recovery by the writer may cut the rest off (I9).
+ * <p>Mappings never extend past the sealed or synced length, because the writer's recovery may truncate the rest (I9).
  */
 final class MappedSegments implements AutoCloseable {
 
     private final StoreDirectory directory;
     private final Map<Long, Mapping> sealed = new HashMap<>();
-    private final Set<Mapping> made = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<Mapping> owned = Collections.newSetFromMap(new IdentityHashMap<>());
 
     MappedSegments(StoreDirectory directory) {
         this.directory = directory;
     }
 
     /**
-     * Uses the mapping of a segment that is open already, if it is sealed and so mapped completely. It stays with its
-     * owner.
+     * Reuses a segment's existing mapping if it is sealed, and therefore fully mapped. Ownership is not transferred.
      */
     void reuse(Segment segment) {
         if (segment.state() == Segment.State.SEALED) {
@@ -45,10 +44,10 @@ final class MappedSegments implements AutoCloseable {
     }
 
     /**
-     * Maps a sealed segment, unless it is mapped already.
+     * Maps a sealed segment, unless it is already mapped.
      *
-     * @throws java.nio.file.NoSuchFileException if it does not exist any more
-     * @throws CorruptionException if it is shorter than listed, or another segment
+     * @throws java.nio.file.NoSuchFileException if it has been deleted
+     * @throws CorruptionException if it is shorter than listed or has the wrong header
      */
     Mapping pin(ListedSegment segment) throws IOException {
         Mapping known = sealed.get(segment.id());
@@ -67,7 +66,7 @@ final class MappedSegments implements AutoCloseable {
         }
     }
 
-    /** Maps the first {@code end} bytes of an unsealed segment; throws as {@link #pin(ListedSegment)}. */
+    /** Maps the first {@code end} bytes of an unsealed segment. Throws like {@link #pin(ListedSegment)}. */
     Mapping pin(UnsealedSegment unsealed, long end) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(unsealed.id()))) {
             long length = file.length();
@@ -78,25 +77,25 @@ final class MappedSegments implements AutoCloseable {
         }
     }
 
-    /** Returns a mapped sealed segment as a file. */
+    /** Returns a sealed segment as a file backed by its mapping. */
     ReadableFile open(ListedSegment segment) throws IOException {
         return new MappedFile(SegmentNames.segment(segment.id()), pin(segment));
     }
 
     private Mapping own(Mapping mapping) {
-        made.add(mapping);
+        owned.add(mapping);
         return mapping;
     }
 
-    /** Hands over those of {@code used} that were mapped here, so that {@link #close} leaves them. */
+    /** Transfers ownership of the mappings in {@code used} to the caller, so that {@link #close} skips them. */
     void keepMapped(Collection<Mapping> used) {
-        made.removeAll(used);
+        owned.removeAll(used);
     }
 
-    /** Releases the mappings that were not handed over. */
+    /** Releases the mappings that are still owned. */
     @Override
     public void close() {
-        made.forEach(Mapping::release);
-        made.clear();
+        owned.forEach(Mapping::release);
+        owned.clear();
     }
 }

@@ -4,7 +4,7 @@ import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.Mapping;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.recovery.KeydirLoad;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.UnsealedSegment;
@@ -14,18 +14,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a read-only store shows: the state of the store when some write had just been forced. It consists of the sealed
- * segments of one MANIFEST, and of the unsealed ones as far as they were synced, without a gap.
+ * The state that a read-only store exposes, which is the writer's state as of some fsync. It consists of the sealed
+ * segments of one MANIFEST and a gapless synced prefix of the unsealed ones.
  *
- * <p>While the writer only appends, an {@link IncrementalRefresh} turns a view into the next one, with the same keydir
- * and segments. When a merge has deleted segments, a {@link FullRefresh} loads new ones.
+ * <p>While the writer only appends, an {@link IncrementalRefresh} derives the next view, sharing the keydir and
+ * segments. After a merge, a {@link FullRefresh} loads new ones.
  *
- * @param manifest the MANIFEST of the view
- * @param memory allocates and frees the tables of the keydir
+ * @param manifest the MANIFEST that the view is based on
+ * @param memory the allocator of the keydir's tables
  * @param load fills the keydir, possibly in the background
  * @param segments the segments that the keydir points into
- * @param unsealed the unsealed segments by id, including those of which nothing is shown yet
- * @param version the largest version among the records
+ * @param unsealed the unsealed segments in id order, including those with nothing visible yet
+ * @param version the highest version among the records
  */
 record ReadView(
         Manifest manifest,
@@ -36,24 +36,23 @@ record ReadView(
         long version) {
 
     /**
-     * Returns the same view with at least this version, which was returned before: a merge may have dropped the record
-     * that had it.
+     * Returns this view with a version of at least {@code shown}. The version must not go backward when a merge drops
+     * the newest record.
      */
-    ReadView notBefore(long shown) {
+    ReadView withMinVersion(long shown) {
         return new ReadView(manifest, memory, load, segments, unsealed, Math.max(version, shown));
     }
 
-    Keydir keydir() {
+    KeyDirectory keydir() {
         return load.keydir();
     }
 
-    /** Frees the keydir. The load must be cancelled, and no reader may be left. */
+    /** Frees the keydir. The load must have been cancelled, and all readers must have left. */
     void freeKeydir() {
         load.abandon();
         memory.close();
     }
 
-    /** The mappings of all segments. */
     List<Mapping> mappings() {
         return segments.all().stream().map(Segment::mapping).toList();
     }

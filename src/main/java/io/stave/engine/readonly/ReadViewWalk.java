@@ -16,7 +16,7 @@ import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.read.BlobFiles;
 import io.stave.engine.read.ReadPath;
@@ -25,8 +25,8 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks over all records of a view, segment by segment, and tells of each record whether it is live. Reads through the
- * mappings, which stay when the writer deletes the files. Nobody may change the view meanwhile. Not thread-safe.
+ * Visits every record of a view, segment by segment, and reports whether each is live. Reads through the mappings,
+ * which survive deletion of the files. The view must not change during the walk. Not thread-safe.
  */
 final class ReadViewWalk implements StoredRecord {
 
@@ -39,14 +39,14 @@ final class ReadViewWalk implements StoredRecord {
 
     private final SegmentWalk walk = new SegmentWalk();
     private final Fingerprint fingerprint = new Fingerprint();
-    private final KeyRange key = new KeyRange();
+    private final KeySlice key = new KeySlice();
     private final Location location = new Location();
 
-    // The present record.
+    // The current record.
     private Segment segment;
     private RecordCursor record;
 
-    @SuppressWarnings("NullAway.Init") // set before anything is shown
+    @SuppressWarnings("NullAway.Init") // set before the first record is visited
     ReadViewWalk(
             StoreDirectory directory, KeyHash hash, ExpiryClock clock, ReadView view, ReadPath reads, BlobFiles blobs) {
         this.directory = directory;
@@ -66,7 +66,7 @@ final class ReadViewWalk implements StoredRecord {
         }
     }
 
-    /** Shows the records from an offset on, up to the end or to damage; returns where to go on. */
+    /** Visits records from an offset until the end or a corrupt record. Returns the offset at which to resume. */
     private long walk(Visitor visitor, long from) throws IOException {
         walk.open(
                 new MappedFile(segment.name(), segment.mapping()),
@@ -81,7 +81,7 @@ final class ReadViewWalk implements StoredRecord {
             }
             return segment.length();
         } catch (Damage e) {
-            long behind = recordBehind(e.found.offset());
+            long behind = recordAfter(e.found.offset());
             visitor.damaged(e.found, behind - e.found.offset());
             return behind;
         } finally {
@@ -89,7 +89,7 @@ final class ReadViewWalk implements StoredRecord {
         }
     }
 
-    /** Damage that was found here and not by the visitor. */
+    /** Distinguishes corruption found by the walk from exceptions thrown by the visitor. */
     private static final class Damage extends Exception {
         private static final long serialVersionUID = 1L;
         private final CorruptionException found;
@@ -108,8 +108,8 @@ final class ReadViewWalk implements StoredRecord {
         }
     }
 
-    /** Finds the next record behind damage. The segment does not tell where that begins, but its hint does. */
-    private long recordBehind(long offset) {
+    /** Finds the next record after a corrupt one. Only the hint file knows where it starts. */
+    private long recordAfter(long offset) {
         if (segment.state() == Segment.State.SEALED) {
             try (HintReader hint =
                     HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
@@ -118,7 +118,7 @@ final class ReadViewWalk implements StoredRecord {
                     return entry.offset();
                 }
             } catch (BadHintException e) {
-                // Without a hint the rest of the segment is left out.
+                // Without a hint file, skip the rest of the segment.
                 return segment.length();
             }
         }
@@ -192,7 +192,7 @@ final class ReadViewWalk implements StoredRecord {
 
     @Override
     public byte[] value() {
-        return inBlob() ? blobs.whole(blobs.open(reference())) : record.value();
+        return inBlob() ? blobs.readAll(blobs.open(reference())) : record.value();
     }
 
     @Override

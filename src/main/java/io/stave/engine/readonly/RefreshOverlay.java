@@ -1,8 +1,8 @@
 package io.stave.engine.readonly;
 
 import io.stave.engine.keydir.Key;
-import io.stave.engine.keydir.KeyRange;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeyDirectory;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
@@ -10,17 +10,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of an {@link IncrementalRefresh}: for each key the location of its newest record, or that the key is
- * absent.
+ * The pending changes of an {@link IncrementalRefresh}. Maps each changed key to its new location, or marks it as
+ * deleted.
  *
- * <p>An open-addressed hash table on the heap, about 50 bytes a key, filled by one thread before readers see it.
+ * <p>This is an on-heap open-addressing hash table of about 50 bytes per key. One thread fills it before it is
+ * published to readers.
  */
 final class RefreshOverlay implements Overlay {
 
-    /** Takes each change once. */
+    /** Receives each change once. */
     @FunctionalInterface
     interface Visitor {
-        /** The key has this location, valid during the call, or none. */
+        /** {@code at} is the key's location, valid only during the call, or null for a delete. */
         void change(long high, int low, @Nullable Location at);
     }
 
@@ -28,23 +29,23 @@ final class RefreshOverlay implements Overlay {
     private static final byte PUT = 1;
     private static final byte DELETE = 2;
 
-    private static final int FIRST_SLOTS = 64;
+    private static final int INITIAL_SLOTS = 64;
 
-    private byte[] kinds = new byte[FIRST_SLOTS];
-    private long[] highs = new long[FIRST_SLOTS];
-    private int[] lows = new int[FIRST_SLOTS];
-    private int[] segments = new int[FIRST_SLOTS];
-    private int[] offsets = new int[FIRST_SLOTS];
-    private int[] lengths = new int[FIRST_SLOTS];
-    private byte[] flags = new byte[FIRST_SLOTS];
+    private byte[] kinds = new byte[INITIAL_SLOTS];
+    private long[] highs = new long[INITIAL_SLOTS];
+    private int[] lows = new int[INITIAL_SLOTS];
+    private int[] segments = new int[INITIAL_SLOTS];
+    private int[] offsets = new int[INITIAL_SLOTS];
+    private int[] lengths = new int[INITIAL_SLOTS];
+    private byte[] flags = new byte[INITIAL_SLOTS];
     private int count;
 
-    /** The number of keys that have changed. */
+    /** The number of changed keys. */
     int count() {
         return count;
     }
 
-    /** The newest record of the key now lies at this place. */
+    /** Records a key's new location. */
     void put(long high, int low, int segment, int offset, int length, int newFlags) {
         int at = claim(high, low);
         kinds[at] = PUT;
@@ -54,27 +55,27 @@ final class RefreshOverlay implements Overlay {
         flags[at] = (byte) newFlags;
     }
 
-    /** The key is absent now. */
+    /** Records that a key was deleted. */
     void delete(long high, int low) {
-        int at = claim(high, low); // first, because it may replace the arrays
+        int at = claim(high, low); // a separate statement, because it may replace the arrays
         kinds[at] = DELETE;
     }
 
     @Override
-    public Answer find(long high, int low, Location out) {
+    public Result find(long high, int low, Location out) {
         int at = slot(high, low);
         switch (kinds[at]) {
             case EMPTY:
-                return Answer.UNKNOWN;
+                return Result.UNKNOWN;
             case DELETE:
-                return Answer.ABSENT;
+                return Result.ABSENT;
             default:
                 fill(at, out);
-                return Answer.PRESENT;
+                return Result.PRESENT;
         }
     }
 
-    /** Shows all changes, in no order. */
+    /** Visits all changes in no particular order. */
     void forEach(Visitor visitor) {
         Location location = new Location();
         for (int at = 0; at < kinds.length; at++) {
@@ -87,13 +88,10 @@ final class RefreshOverlay implements Overlay {
         }
     }
 
-    /**
-     * Writes the changes to the keydir while the overlay hides them from readers. Tombstone bytes are counted
-     * elsewhere.
-     */
-    void settle(Keydir keydir, LiveSegments segments) {
+    /** Applies the changes to the keydir while this overlay masks them from readers. Does not count tombstone bytes. */
+    void applyTo(KeyDirectory keydir, LiveSegments segments) {
         Location previous = new Location();
-        Key noKey = new KeyRange(); // readers use the compact keydir, which needs only the fingerprint
+        Key noKey = new KeySlice(); // readers use the compact keydir, which needs only the fingerprint
         forEach((high, low, at) -> {
             boolean replaced;
             if (at == null) {
@@ -115,7 +113,7 @@ final class RefreshOverlay implements Overlay {
         out.flags = flags[at];
     }
 
-    /** Returns the slot of a key, which is reserved for it. */
+    /** Returns the slot of a key, allocating one if needed. */
     private int claim(long high, int low) {
         int at = slot(high, low);
         if (kinds[at] != EMPTY) {
@@ -132,8 +130,8 @@ final class RefreshOverlay implements Overlay {
     }
 
     /**
-     * Returns the slot of a key, or the empty slot where it belongs. Half of all slots are empty, and fingerprints are
-     * random, so the search is short.
+     * Returns the slot of a key, or the empty slot where it belongs. Probes are short, because the table is at most
+     * half full and fingerprints are uniform.
      */
     private int slot(long high, int low) {
         int mask = kinds.length - 1;

@@ -17,9 +17,9 @@ import io.stave.engine.common.ExpiryClock;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.common.ReadLatency;
 import io.stave.engine.common.StoreLog;
-import io.stave.engine.format.manifest.KeptChanges;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.StoreDirectory;
@@ -43,28 +43,29 @@ import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * A store that is open for reading beside a live writer: shows one {@link ReadView} after the other.
+ * A read-only store that follows a live writer, like a RocksDB secondary instance. It exposes a succession of
+ * {@link ReadView}s.
  *
  * <pre>
  *   readers ──▶ reads ──▶ view: overlay, keydir, segments (mapped)
  *                           ▲
- *   refresh ──▶ MANIFEST, sync markers ──▶ IncrementalRefresh: what was appended since, all visible at once
- *                                      └─▶ FullRefresh: everything again, after a merge
+ *   refresh ──▶ MANIFEST, sync markers ──▶ IncrementalRefresh: replays new appends, published atomically
+ *                                      └─▶ FullRefresh: reloads everything, after a merge
  * </pre>
  *
- * <p>It writes nothing and holds no lock, and the writer cannot disturb it. What the writer appends is shown only when
- * it is synced. When segments are rolled and sealed, only their listing changes. The MANIFEST is replaced by a rename,
- * so a reader gets the old or the new one. Files that a merge has deleted stay readable once they are mapped; if one is
- * gone before, the MANIFEST is read again. If the writer dies, its log is shown as far as recovery will keep it.
+ * <p>It writes nothing and takes no file lock, and the writer cannot break it. Appends become visible only once they
+ * are synced. Rolling and sealing change only the MANIFEST, which is replaced atomically. Files that a merge deletes
+ * stay readable once mapped, and if one disappears earlier, the MANIFEST is reread. If the writer dies, its log is
+ * exposed as far as recovery will keep it.
  *
- * <p>The view is replaced by the holder of the lock, and read by all threads.
+ * <p>The view is replaced under the refresh lock, and read without it.
  */
 public final class SecondaryStore {
 
     /**
-     * How often in a row a merge may delete files between the reading of a MANIFEST and the mapping of its segments.
+     * The maximum number of attempts when merges keep deleting segments between reading the MANIFEST and mapping them.
      */
-    private static final int ATTEMPTS = 100;
+    private static final int MAX_ATTEMPTS = 100;
 
     public final ReadPath reads;
     public final EventDispatcher events;
@@ -79,24 +80,27 @@ public final class SecondaryStore {
     private final BlobFiles blobFiles;
     private final boolean inline;
 
-    private final ReentrantLock refreshing = new ReentrantLock();
+    private final ReentrantLock refreshLock = new ReentrantLock();
     private volatile ReadView view;
 
-    /** Behind this version no change is missing in the view. Raised before the view is shown. */
+    /** The view contains every change after this version. Raised before the view is published. */
     private volatile long completeFrom;
 
-    /** The load of the first view, which has the report of the open. Later views are loaded before they are shown. */
+    /**
+     * The load of the first view, which holds the open's report. Later views are fully loaded before they are
+     * published.
+     */
     private final KeydirLoad firstLoad;
 
     private volatile boolean closed;
 
     /**
-     * Whether an incremental refresh has failed half-way: readers see all of it, but the keydir has only a part.
-     * Guarded by the lock.
+     * Whether an incremental refresh failed midway, so that readers see all of it but the keydir has only part. Guarded
+     * by the lock.
      */
     private boolean halfRefreshed;
 
-    /** Whether there was an incremental refresh, which does not note the expiries of records. Guarded by the lock. */
+    /** Whether an incremental refresh has run, which does not track expiries. Guarded by the lock. */
     private boolean refreshed;
 
     private SecondaryStore(
@@ -127,25 +131,25 @@ public final class SecondaryStore {
         this.reads = new ReadPath(reading, counters, new ReadLatency());
         this.completeFrom = completeFrom(view);
         this.changes = new StoreChanges.Store(
-                view.manifest().storeId(), new ReadViewChanges(this), reads, hash, blobFiles, clock, events);
+                view.manifest().storeId(), new ReadOnlyChangeSource(this), reads, hash, blobFiles, clock, events);
     }
 
-    /** Work that succeeds if all files exist that a MANIFEST lists. */
+    /** An operation that needs all the files listed in a MANIFEST. */
     @FunctionalInterface
     private interface Attempt<T> {
-        /** Throws {@link NoSuchFileException} if one is not. */
+        /** Throws {@link NoSuchFileException} if one is missing. */
         T with(Manifest manifest) throws IOException;
     }
 
-    /** The second half of a refresh, which no merge can disturb any more. */
+    /** The second phase of a refresh, which is immune to concurrent merges. */
     @FunctionalInterface
-    private interface Move {
-        /** Returns whether there was anything new. */
-        boolean carryOut() throws IOException;
+    private interface PreparedRefresh {
+        /** Returns whether anything changed. */
+        boolean apply() throws IOException;
     }
 
     /**
-     * Opens the present state of a store; after a failure nothing stays open.
+     * Opens a store at its current state. On failure, nothing is left open.
      *
      * @throws NoSuchFileException if there is no store
      */
@@ -180,11 +184,11 @@ public final class SecondaryStore {
                     FullRefresh pinned =
                             new FullRefresh(directory, hash, log, reclaimer::retire, listed, mappedSegments, inline);
                     pinned.pin(true);
-                    refuseMisplaced(directory, listed);
+                    checkOrphans(directory, listed);
                     return pinned;
                 });
                 progress.end();
-                ReadView view = withDeletes(load.load(progress, eagerKeys));
+                ReadView view = includeDroppedDeletes(load.load(progress, eagerKeys));
                 mappedSegments.keepMapped(view.mappings());
                 RecoveryReport unused =
                         view.load().report(load.report(view, Duration.ofNanos(System.nanoTime() - started)));
@@ -194,7 +198,7 @@ public final class SecondaryStore {
                 return store;
             }
         } catch (IOException | RuntimeException | Error e) {
-            giveBack(directory, reclaimer, e);
+            releaseAfterFailure(directory, reclaimer, e);
             throw e;
         }
     }
@@ -202,24 +206,24 @@ public final class SecondaryStore {
     private static void notFreed(StoreDirectory directory, Throwable failure) {
         new StoreLog(directory.path())
                 .warn(
-                        "what readers have let go of could not be freed: " + failure
-                                + ". Reads go on; open it again to have the memory back.",
+                        "retired memory could not be freed: " + failure
+                                + ". Reads still work; reopen the store to reclaim the memory.",
                         failure);
     }
 
     private static Manifest find(StoreDirectory directory) throws IOException {
         if (!directory.exists(ManifestFile.NAME)) {
-            StoreFiles.refuseOrphans(directory);
+            StoreFiles.checkNoDataFiles(directory);
             throw new NoSuchFileException(ManifestFile.NAME, null, "there is no store");
         }
         return ManifestFile.read(directory);
     }
 
     /**
-     * Refuses the same files as recovery. A segment above the ceiling is no error here, because a writer may just have
-     * created it and raised the ceiling.
+     * Rejects the same unexpected files as recovery, unless the MANIFEST has changed: the writer may have just raised
+     * the ceiling and created a segment.
      */
-    private static void refuseMisplaced(StoreDirectory directory, Manifest manifest) throws IOException {
+    private static void checkOrphans(StoreDirectory directory, Manifest manifest) throws IOException {
         try {
             List<String> unused = new OrphanFiles(directory, manifest).find();
         } catch (CorruptionException e) {
@@ -229,7 +233,7 @@ public final class SecondaryStore {
         }
     }
 
-    private static void giveBack(StoreDirectory directory, Reclaimer reclaimer, Throwable cause) {
+    private static void releaseAfterFailure(StoreDirectory directory, Reclaimer reclaimer, Throwable cause) {
         try {
             boolean unused = reclaimer.close();
             directory.close();
@@ -238,7 +242,10 @@ public final class SecondaryStore {
         }
     }
 
-    /** Tries with {@code first}. If a merge has deleted files listed there, tries with the next MANIFEST, and so on. */
+    /**
+     * Runs {@code attempt} with {@code first}, retrying with the latest MANIFEST whenever a merge has deleted a listed
+     * file.
+     */
     private static <T> T attempt(StoreDirectory directory, Manifest first, Attempt<T> attempt) throws IOException {
         Manifest manifest = first;
         for (int i = 1; ; i++) {
@@ -249,7 +256,7 @@ public final class SecondaryStore {
                     throw new CorruptionException(
                             nameOf(gone), 0, "a segment that the MANIFEST lists", "no file", UnsealedLog.ADVICE, gone);
                 }
-                if (i == ATTEMPTS) {
+                if (i == MAX_ATTEMPTS) {
                     throw new IOException(
                             "merges replaced segments " + i + " times in a row while they were being opened", gone);
                 }
@@ -265,10 +272,10 @@ public final class SecondaryStore {
 
     /** See {@link io.stave.ReadOnlyStave#refresh()}. */
     public boolean refresh() throws IOException {
-        refreshing.lock();
+        refreshLock.lock();
         try {
             ensureOpen();
-            refuseInWalk();
+            checkNotInWalk();
             ReadView shown = view;
             try (MappedSegments mappedSegments = new MappedSegments(directory)) {
                 return refresh(shown, mappedSegments);
@@ -276,7 +283,7 @@ public final class SecondaryStore {
         } catch (CorruptionException e) {
             throw events.corruption(e);
         } finally {
-            refreshing.unlock();
+            refreshLock.unlock();
         }
     }
 
@@ -285,21 +292,21 @@ public final class SecondaryStore {
                 ManifestFile.isCurrent(directory, shown.manifest()) ? shown.manifest() : ManifestFile.read(directory);
         try {
             return attempt(directory, latest, listed -> plan(shown, listed, mappedSegments))
-                    .carryOut();
+                    .apply();
         } finally {
-            // After a failure too, because some mappings may be in use already.
+            // Also on failure, because some mappings may already be in use.
             mappedSegments.keepMapped(view.mappings());
         }
     }
 
-    private Move plan(ReadView shown, Manifest manifest, MappedSegments mappedSegments) throws IOException {
+    private PreparedRefresh plan(ReadView shown, Manifest manifest, MappedSegments mappedSegments) throws IOException {
         if (!halfRefreshed) {
             IncrementalRefresh refresh = new IncrementalRefresh(directory, hash, log, shown, manifest);
             if (refresh.plan(mappedSegments)) {
-                return () -> carryOut(refresh);
+                return () -> apply(refresh);
             }
         }
-        firstLoad.await(); // it reads the mappings that this refresh will release
+        firstLoad.await(); // the load reads mappings that this refresh will release
         shown.segments().all().forEach(mappedSegments::reuse);
         FullRefresh load = new FullRefresh(directory, hash, log, reclaimer::retire, manifest, mappedSegments, inline);
         load.pin(false);
@@ -319,16 +326,16 @@ public final class SecondaryStore {
         return firstLoad.awaitReport();
     }
 
-    private boolean carryOut(IncrementalRefresh refresh) {
+    private boolean apply(IncrementalRefresh refresh) {
         halfRefreshed = true;
         refreshed = true;
-        view = refresh.carryOut(reads, reclaimer::retire);
+        view = refresh.apply(reads, reclaimer::retire);
         halfRefreshed = false;
-        return refresh.showsMore();
+        return refresh.hasChanges();
     }
 
     private boolean replace(ReadView shown, ReadView loaded) {
-        ReadView next = withDeletes(loaded).notBefore(shown.version());
+        ReadView next = includeDroppedDeletes(loaded).withMinVersion(shown.version());
         completeFrom = completeFrom(next);
         reads.show(new ReadPath.View(null, next.keydir(), next.segments()));
         view = next;
@@ -343,26 +350,26 @@ public final class SecondaryStore {
     }
 
     /**
-     * Returns the view with the version of the latest delete that a merge has dropped, if that is known and later than
-     * all records. Otherwise whoever has read all could not go on behind the version.
+     * Raises the view's version to that of the latest tombstone dropped by a merge, if known. A caller that has read
+     * the whole view could otherwise not resume the change feed from its version.
      */
-    private static ReadView withDeletes(ReadView loaded) {
-        KeptChanges kept = loaded.manifest().kept();
-        return kept == null ? loaded : loaded.notBefore(kept.from());
+    private static ReadView includeDroppedDeletes(ReadView loaded) {
+        RetentionState kept = loaded.manifest().kept();
+        return kept == null ? loaded : loaded.withMinVersion(kept.from());
     }
 
-    /** An older release may not say what it has dropped, which may be anything until now. */
+    /** Older releases do not record what they dropped, so assume anything up to the current version. */
     private static long completeFrom(ReadView loaded) {
-        KeptChanges kept = loaded.manifest().kept();
+        RetentionState kept = loaded.manifest().kept();
         return kept == null ? loaded.version() : kept.from();
     }
 
-    /** Behind this version no change is missing in the views that were shown before this call. */
+    /** Every view published before this call contains all changes after the returned version. */
     long completeFrom() {
         return completeFrom;
     }
 
-    /** What is shown now. */
+    /** The current view. */
     ReadView view() {
         ensureOpen();
         return view;
@@ -370,36 +377,37 @@ public final class SecondaryStore {
 
     /** See {@link io.stave.ReadOnlyStave#walk}. */
     public void walk(StoredRecord.Visitor visitor) throws IOException {
-        refreshing.lock();
+        refreshLock.lock();
         try {
             ensureOpen();
             if (halfRefreshed) {
-                throw new IOException("the last refresh was broken off: refresh again");
+                throw new IOException("the last refresh did not complete; refresh again");
             }
             firstLoad.await();
             new ReadViewWalk(directory, hash, clock, view, reads, blobFiles).walk(visitor);
         } finally {
-            refreshing.unlock();
+            refreshLock.unlock();
         }
     }
 
     /**
-     * Returns the figures of the segments, with expired values counted as garbage, as a writer does when it plans a
-     * merge.
+     * Returns the segment statistics with expired values counted as garbage, as a writer does when planning a merge.
      */
     public List<SegmentStats> segmentsWithExpired() throws IOException {
         ExpiredBytes expired = new ExpiredBytes();
-        refreshing.lock();
+        refreshLock.lock();
         try {
             ensureOpen();
             firstLoad.await();
             List<Segment> segments = view.segments().list();
-            if (refreshed || segments.stream().anyMatch(Segment::holdsExpiries)) {
+            if (refreshed || segments.stream().anyMatch(Segment::hasExpiries)) {
                 walk(expired);
             }
-            return segments.stream().map(segment -> expired.in(segment.stats())).toList();
+            return segments.stream()
+                    .map(segment -> expired.applyTo(segment.stats()))
+                    .toList();
         } finally {
-            refreshing.unlock();
+            refreshLock.unlock();
         }
     }
 
@@ -421,29 +429,29 @@ public final class SecondaryStore {
         }
     }
 
-    /** Refuses new calls, waits for a refresh and for running reads, and frees everything. */
+    /** Rejects new calls, waits for any refresh and reads in progress, and frees all resources. */
     public void close() throws IOException {
-        if (!refreshing.isHeldByCurrentThread()) {
-            firstLoad.cancel(); // first: a refresh may be waiting for it
+        if (!refreshLock.isHeldByCurrentThread()) {
+            firstLoad.cancel(); // first, because a refresh may be waiting for it
         }
         if (!events.isCurrentThread()) {
-            refreshing.lock();
-        } else if (!refreshing.tryLock()) {
-            // Another thread that is closing the store waits for the listener, so that must not wait for the thread.
+            refreshLock.lock();
+        } else if (!refreshLock.tryLock()) {
+            // A thread that is already closing the store waits for the listener, so blocking here would deadlock.
             return;
         }
         try {
-            refuseInWalk();
+            checkNotInWalk();
             closeOnce();
         } finally {
-            refreshing.unlock();
+            refreshLock.unlock();
         }
     }
 
-    /** The visitor of a walk holds the lock already. */
-    private void refuseInWalk() {
-        if (refreshing.getHoldCount() > 1) {
-            throw new IllegalStateException("not from within a walk");
+    /** A walk's visitor already holds the lock. */
+    private void checkNotInWalk() {
+        if (refreshLock.getHoldCount() > 1) {
+            throw new IllegalStateException("not allowed from within a walk");
         }
     }
 

@@ -1,4 +1,4 @@
-/** A store that another process may be writing to, shown view by view without a lock and without a write. */
+/** Read-only access to a store that another process may be writing to, without locks or writes. */
 @NullMarked
 package io.stave.engine.readonly;
 

@@ -18,21 +18,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells readers how far the unsealed segments reach after their writer is gone: exactly as far as the next recovery
- * will find ({@link UnsealedLog}).
+ * Tells a read-only store where the unsealed segments end after their writer has died. The result is exactly what the
+ * next recovery will find ({@link UnsealedLog}).
  *
- * <p>That never changes, because a new writer cuts these segments where this says they end, seals them, and goes on in
- * another one. What a killed process has written may be in the page cache only. So it is forced before it is shown, or
- * a power cut could take it back (I2).
+ * <p>It is final, because a new writer truncates these segments at those offsets, seals them, and starts a new one. A
+ * killed writer's data may exist only in the page cache, so it is synced before it is exposed. Power loss could
+ * otherwise undo what a reader has seen (I2).
  *
- * <p>Changes nothing. One thread at a time.
+ * <p>Modifies nothing. Not thread-safe.
  */
 final class AbandonedLog {
 
     private final StoreDirectory directory;
 
-    /** The last MANIFEST whose writer was gone, and the ends of its unsealed segments by id. */
-    private @Nullable Manifest judged;
+    /** The last MANIFEST found to be abandoned, and the end offsets of its unsealed segments by id. */
+    private @Nullable Manifest inspected;
 
     private @Nullable Map<Long, Long> ends;
 
@@ -40,32 +40,32 @@ final class AbandonedLog {
         this.directory = directory;
     }
 
-    /** Whether {@link #ends} knows the ends for this MANIFEST already. */
-    boolean knows(Manifest manifest) {
-        return manifest == judged;
+    /** Whether the result of {@link #ends} is cached for this MANIFEST. */
+    boolean isCached(Manifest manifest) {
+        return manifest == inspected;
     }
 
     /**
-     * Returns the ends of the unsealed segments with records, by id; null if somebody may still be appending to them,
-     * or they cannot be forced.
+     * Returns the end offsets of the non-empty unsealed segments by id, or null if a writer may still be appending or
+     * they cannot be synced.
      *
-     * @param patient as in {@link StoreLock#isAbandoned}
-     * @throws NoSuchFileException if {@code manifest} was replaced meanwhile
-     * @throws CorruptionException as recovery would
+     * @param patient see {@link StoreLock#isAbandoned}
+     * @throws NoSuchFileException if {@code manifest} was replaced concurrently
+     * @throws CorruptionException if recovery would throw it
      */
     @Nullable
     Map<Long, Long> ends(Manifest manifest, boolean patient) throws IOException {
-        if (manifest != judged) {
+        if (manifest != inspected) {
             if (!StoreLock.isAbandoned(directory, manifest, patient)) {
                 return null;
             }
-            ends = forced(judge(manifest));
-            judged = manifest;
+            ends = syncAll(inspect(manifest));
+            inspected = manifest;
         }
         return ends;
     }
 
-    private List<ListedSegment> judge(Manifest manifest) throws IOException {
+    private List<ListedSegment> inspect(Manifest manifest) throws IOException {
         UnsealedLog log = new UnsealedLog(
                 directory, manifest.storeId(), id -> record -> {}, new ProgressMeter(RecoveryProgress.NONE));
         try {
@@ -77,12 +77,12 @@ final class AbandonedLog {
             if (ManifestFile.isCurrent(directory, manifest)) {
                 throw e;
             }
-            // A new writer has recovered the store and deleted what it does not need.
+            // A new writer has recovered the store and deleted obsolete files.
             throw new NoSuchFileException(e.file(), null, "the MANIFEST was replaced");
         }
     }
 
-    private @Nullable Map<Long, Long> forced(List<ListedSegment> segments) throws IOException {
+    private @Nullable Map<Long, Long> syncAll(List<ListedSegment> segments) throws IOException {
         Map<Long, Long> forced = new HashMap<>();
         try {
             for (ListedSegment segment : segments) {
@@ -91,7 +91,7 @@ final class AbandonedLog {
             }
             return forced;
         } catch (ForceFailedException e) {
-            // Readers go on with what the sync markers vouch for.
+            // Readers fall back to the sync markers.
             return null;
         }
     }

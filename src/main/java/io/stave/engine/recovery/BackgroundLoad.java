@@ -10,7 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The thread of a deferred {@link KeydirLoad}: runs it once, lets others wait for it, and cancels it. Thread-safe. */
+/** Runs a deferred {@link KeydirLoad} on its own thread, with support for waiting and cancellation. Thread-safe. */
 final class BackgroundLoad {
 
     /** The load, or a part of it. */
@@ -29,7 +29,7 @@ final class BackgroundLoad {
     private @Nullable StaveException failure;
     private @Nullable Thread thread;
 
-    /** The load, if it has no thread and has not begun. The first caller that waits runs it. */
+    /** In inline mode, the load until it starts. The first caller that waits runs it. */
     private @Nullable Runnable unstarted;
 
     BackgroundLoad(Path store, boolean inline) {
@@ -37,12 +37,12 @@ final class BackgroundLoad {
         this.inline = inline;
     }
 
-    /** There is nothing to load. */
+    /** Marks the load as complete when there is nothing to load. */
     void skip() {
         complete = true;
     }
 
-    /** Starts {@code load}. Waiting callers return when it has ended; {@code then} or {@code failed} runs next. */
+    /** Starts {@code load}. On success, waiters are released and {@code then} runs. On failure, {@code failed} runs. */
     synchronized void start(Step load, Runnable then, Consumer<Throwable> failed) {
         Runnable body = () -> run(load, then, failed);
         if (inline) {
@@ -64,7 +64,7 @@ final class BackgroundLoad {
         } catch (IOException | RuntimeException | Error e) {
             try {
                 if (!cancelled) {
-                    failed.accept(e); // first, so that a caller who gets the exception finds the store stopped
+                    failed.accept(e); // first, so that a waiter that gets the exception finds the store stopped
                 }
             } finally {
                 fail(e);
@@ -83,7 +83,7 @@ final class BackgroundLoad {
 
     private synchronized void fail(Throwable cause) {
         notifyAll();
-        cancelled = true; // ends the waits even if the next line runs out of memory
+        cancelled = true; // releases waiters even if the next line runs out of memory
         failure = translate(cause);
     }
 
@@ -120,7 +120,7 @@ final class BackgroundLoad {
         return body;
     }
 
-    /** Waits for a condition; throws if the load ends without meeting it. An interrupt does not end the wait (I13). */
+    /** Waits uninterruptibly for a condition (I13). Throws if the load fails or is cancelled first. */
     synchronized void awaitUntil(BooleanSupplier condition) {
         boolean interrupted = false;
         try {
@@ -141,7 +141,7 @@ final class BackgroundLoad {
         }
     }
 
-    /** Called by the loading threads at each record. */
+    /** Called by the loading threads for each record. */
     void checkCancelled() {
         if (cancelled) {
             throw ended();

@@ -9,7 +9,7 @@ import io.stave.engine.format.blob.UploadJournal;
 import io.stave.engine.format.segment.RecordReader;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
@@ -24,32 +24,32 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the blobs that the recovered keydir refers to, and the orphans that a crash has left of an uncommitted write or
- * of a deletion. Blobs of resumable uploads are no orphans.
+ * Reconciles the blob files with the recovered keydir. It finds the referenced blobs, and the orphans that a crash left
+ * behind from uncommitted writes or pending deletes. Blobs of resumable uploads are kept.
  *
- * <p>Only files that exist during the open are considered, so {@link #take} may run while the store is being written.
+ * <p>Only files that existed at open are considered, so {@link #reconcile} may run concurrently with writes.
  */
 public final class BlobInventory {
 
     private final StoreDirectory directory;
     private final StoreLog log;
     private final ObsoleteFiles obsoleteFiles;
-    private final Keydir keydir;
+    private final KeyDirectory keydir;
     private final LiveSegments segments;
     private final long oldestUpload;
 
     private final Set<Long> files = new TreeSet<>();
     private final Set<Long> journals = new TreeSet<>();
-    private final Set<Long> referred = new HashSet<>();
+    private final Set<Long> referenced = new HashSet<>();
     private final LiveBlobs live = new LiveBlobs();
     private final List<String> deleted = new ArrayList<>();
     private boolean allKnown = true;
 
     /**
-     * For a store that nobody writes to yet. Uploads begun before {@code oldestUpload}, in epoch milliseconds, are
-     * given up.
+     * Must be called before the store accepts writes. Uploads started before {@code oldestUpload} (epoch milliseconds)
+     * are discarded.
      */
-    BlobInventory(StoreDirectory directory, Keydir keydir, LiveSegments segments, long oldestUpload)
+    BlobInventory(StoreDirectory directory, KeyDirectory keydir, LiveSegments segments, long oldestUpload)
             throws IOException {
         this.directory = directory;
         this.log = new StoreLog(directory.path());
@@ -63,19 +63,22 @@ public final class BlobInventory {
         }
     }
 
-    /** The blobs of live records; complete after {@link #take}. */
+    /** The blobs of live records. Complete after {@link #reconcile}. */
     public LiveBlobs live() {
         return live;
     }
 
-    /** Fills {@link #live} from the complete keydir, ends stale uploads, and returns the ids of the orphaned blobs. */
-    public List<Long> take() throws IOException {
+    /**
+     * Populates {@link #live} from the fully loaded keydir, discards stale uploads, and returns the ids of orphaned
+     * blobs.
+     */
+    public List<Long> reconcile() throws IOException {
         if (!files.isEmpty() || !journals.isEmpty()) {
             RecordReader reader = new RecordReader();
-            keydir.forEach(Location.BLOB, location -> refer(location, reader));
-            endUploads();
+            keydir.forEach(Location.BLOB, location -> markReferenced(location, reader));
+            cleanUpUploads();
         }
-        return files.stream().filter(id -> allKnown && !referred.contains(id)).toList();
+        return files.stream().filter(id -> allKnown && !referenced.contains(id)).toList();
     }
 
     /** Deletes an orphaned blob during the open. */
@@ -92,11 +95,11 @@ public final class BlobInventory {
         id.ifPresent(ids::add);
     }
 
-    /** The key cannot change during the visit, so a writer that replaces it later finds its blob in {@link #live}. */
-    private void refer(Location location, RecordReader reader) {
+    /** The entry cannot change during the visit, so a later overwrite will find its blob in {@link #live}. */
+    private void markReferenced(Location location, RecordReader reader) {
         BlobReference written = live.at(location);
         if (written != null) {
-            referred.add(written.id()); // setExpiry writes a new record for an old blob
+            referenced.add(written.id()); // setExpiry writes a new record for an old blob
             return;
         }
         BlobReference blob = reference(location, reader);
@@ -104,11 +107,13 @@ public final class BlobInventory {
             allKnown = false;
         } else {
             live.add(location.segment, location.offset, blob);
-            referred.add(blob.id());
+            referenced.add(blob.id());
         }
     }
 
-    /** Returns what a record refers to; null if it cannot be read, which a get of its key will report. */
+    /**
+     * Returns a record's blob reference, or null if the record is unreadable. A get of its key will report the error.
+     */
     private @Nullable BlobReference reference(Location location, RecordReader reader) {
         Segment segment = segments.get(location.segment);
         if (segment == null) {
@@ -122,18 +127,18 @@ public final class BlobInventory {
         } catch (CorruptionException | StoreIOException e) {
             log.warn(
                     segment.name() + ": the record at offset " + Integer.toUnsignedLong(location.offset)
-                            + " cannot be read, so nobody knows which blob it refers to: " + e.getMessage()
-                            + ". No blob is deleted at this open. Restore the value of its key and put it again.",
+                            + " cannot be read, so the blob that it refers to is unknown: " + e.getMessage()
+                            + ". Skipping blob cleanup for this open. Restore the key's value and put it again.",
                     e);
             return null;
         }
     }
 
-    /** Deletes the journals of uploads that were committed, cannot be resumed, or are too old. */
-    private void endUploads() throws IOException {
+    /** Deletes the journals of committed, unresumable and expired uploads. */
+    private void cleanUpUploads() throws IOException {
         boolean committed = false;
         for (long id : journals) {
-            if (referred.contains(id)) {
+            if (referenced.contains(id)) {
                 committed |= delete(BlobNames.upload(id));
             } else if (files.contains(id) && canBeResumed(id)) {
                 files.remove(id);
@@ -142,7 +147,7 @@ public final class BlobInventory {
             }
         }
         if (committed) {
-            // Otherwise a power cut could bring the journal back after the blob was deleted.
+            // Otherwise power loss could bring the journal back after its blob is deleted.
             directory.forceNames();
         }
     }
@@ -151,12 +156,12 @@ public final class BlobInventory {
         try {
             return UploadJournal.read(directory, id).begun() >= oldestUpload;
         } catch (CorruptionException e) {
-            // A crash has left it so, before the upload had an id that anybody knows.
+            // A crash interrupted its creation, before the upload id was returned to the caller.
             return false;
         } catch (IOException e) {
             log.warn(
                     BlobNames.upload(id) + " cannot be read: " + e
-                            + ". The upload is kept as it is, and cannot be resumed meanwhile; see to the disk.",
+                            + ". The upload is kept, but cannot be resumed until the file is readable. Check the disk.",
                     e);
             return true;
         }

@@ -12,10 +12,10 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordVisitor;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeydirFactory;
 import io.stave.engine.keydir.KeydirFiller;
-import io.stave.engine.keydir.KeydirMaker;
 import io.stave.engine.recovery.LoadingKeydir.Pending;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -28,13 +28,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the keydir of a store that is being opened, for writing or read-only.
+ * Loads the keydir when a store is opened, whether writable or read-only.
  *
- * <p>A small store is loaded during the open. In a large one, only the segments without a usable hint are; the other
- * hints are deferred to a {@link BackgroundLoad}, newest first, while a {@link LoadingKeydir} serves reads and writes.
- * Whatever needs the whole keydir or exact live bytes, a merge above all, must {@link #await} the load.
+ * <p>A small store is loaded during the open. A large one loads only the segments without a usable hint file, and
+ * defers the rest to a {@link BackgroundLoad}, newest first. Meanwhile a {@link LoadingKeydir} serves reads and writes.
+ * Anything that needs the whole keydir or exact live byte counts, merges in particular, must {@link #await} the load.
  *
- * <p>The opening thread calls {@link #loadNow}, {@link #attach} and {@link #start}, in this order. The other methods
+ * <p>The opening thread calls {@link #loadNow}, {@link #attach} and {@link #start}, in that order. The other methods
  * are thread-safe.
  */
 public final class KeydirLoad {
@@ -43,13 +43,13 @@ public final class KeydirLoad {
     public static final long EAGER_KEYS = 250_000;
 
     /**
-     * How a store loads its keydir.
+     * The parameters of a load.
      *
-     * @param retire runs its argument once all current readers have left
-     * @param inline whether to use no other thread; a deferred load then runs in the first call that waits for it
+     * @param retire runs a task once all current readers have left
+     * @param inline whether to avoid background threads; a deferred load then runs in the first call that waits for it
      * @param eagerKeys {@link #EAGER_KEYS}, except in tests
      */
-    public record Settings(KeydirMaker<?> maker, Consumer<Runnable> retire, boolean inline, long eagerKeys) {
+    public record Settings(KeydirFactory<?> maker, Consumer<Runnable> retire, boolean inline, long eagerKeys) {
 
         int threads() {
             return inline ? 1 : Runtime.getRuntime().availableProcessors();
@@ -69,7 +69,7 @@ public final class KeydirLoad {
     private @Nullable LoadingKeydir loading;
     private long expectedKeys;
 
-    /** The segments at the end of the open, and their lengths then. */
+    /** The segments and their lengths as of the end of the open. */
     private List<Segment> segments = List.of();
 
     private long[] lengths = {};
@@ -97,18 +97,20 @@ public final class KeydirLoad {
         return new SegmentLoader(directory, files, records, progress, settings.threads(), settings.maker.holdsKeys());
     }
 
-    /** Returns a visitor that loads the records of an unsealed segment; for one thread, before {@link #attach}. */
+    /**
+     * Returns a visitor that loads the records of an unsealed segment. Use it from one thread, before {@link #attach}.
+     */
     public RecordVisitor visitor(long segmentId) {
         return records.visitor(segmentId);
     }
 
-    /** Loads those of the sealed segments that cannot be deferred, and checks that the others exist. */
+    /** Loads the sealed segments that cannot be deferred, and checks that the others exist. */
     public void loadNow(List<ListedSegment> sealed) throws IOException {
         loadNow(sealed, List.of(), 0);
     }
 
-    /** Also runs {@code others}, which load the unsealed segments among {@code all} and read {@code bytes}. */
-    void loadNow(List<ListedSegment> all, List<SegmentLoader.Part> others, long bytes) throws IOException {
+    /** Also runs {@code others}, which load the unsealed segments in {@code all} and read {@code bytes} in total. */
+    void loadNow(List<ListedSegment> all, List<SegmentLoader.Task> others, long bytes) throws IOException {
         List<Pending> pending = defer(all);
         List<ListedSegment> now = new ArrayList<>(all);
         if (!pending.isEmpty()) {
@@ -125,7 +127,7 @@ public final class KeydirLoad {
         eager.load(now.stream().filter(ListedSegment::isSealed).toList(), others, bytes);
     }
 
-    /** Returns the segments to load in the background, newest first; none if the store is small. */
+    /** Returns the segments to load in the background, newest first. Empty for a small store. */
     private List<Pending> defer(List<ListedSegment> all) {
         List<Pending> pending = new ArrayList<>();
         if (all.stream().mapToLong(ListedSegment::length).sum() / RecordFormat.HEADER_LENGTH <= settings.eagerKeys()) {
@@ -157,14 +159,13 @@ public final class KeydirLoad {
             }
             return hint;
         } catch (BadHintException e) {
-            return null; // loading the segment reports it
+            return null; // reported when the segment is loaded
         }
     }
 
     /**
-     * Ends the part of the load that belongs to the open, and sets the counters of the mapped segments. Until a
-     * deferred load is complete, each segment counts as entirely live, so that enough disk space is kept free to merge
-     * it.
+     * Ends the foreground phase and initializes the segments' counters. Until a deferred load completes, every segment
+     * counts as fully live, so that enough disk space stays reserved to merge it.
      */
     public void attach(List<Segment> mapped) {
         segments = List.copyOf(mapped);
@@ -177,7 +178,7 @@ public final class KeydirLoad {
     }
 
     private void finish() {
-        Keydir unused = records.finish();
+        KeyDirectory unused = records.finish();
         for (int i = 0; i < lengths.length; i++) {
             Segment segment = segments.get(i);
             records.tally(segment.id()).addTo(segment);
@@ -186,17 +187,17 @@ public final class KeydirLoad {
         segments = List.of();
     }
 
-    /** The keydir to read and write. */
-    public Keydir keydir() {
+    /** The keydir that serves reads and writes. */
+    public KeyDirectory keydir() {
         return loading == null ? filler.keydir() : loading;
     }
 
-    /** Whether the open has left hints to the background. */
+    /** Whether part of the load was deferred to the background. */
     public boolean isDeferred() {
         return loading != null;
     }
 
-    /** Completes what the open has found with what it has loaded. A deferred load later adds its own part. */
+    /** Adds the load statistics to the open's report. A deferred load updates it again when it completes. */
     public RecoveryReport report(RecoveryReport found) {
         RecoveryReport atOpen =
                 withLoaded(found, eager, loading == null ? filler.keydir().count() : 0);
@@ -204,7 +205,7 @@ public final class KeydirLoad {
         return atOpen;
     }
 
-    /** The report so far; final after {@link #await}. */
+    /** The report so far, which is final after {@link #await}. */
     public RecoveryReport report() {
         return Objects.requireNonNull(report);
     }
@@ -229,21 +230,21 @@ public final class KeydirLoad {
                 report.strayFilesDeleted());
     }
 
-    /** The segments whose hint the open has found missing or damaged. */
+    /** The segments whose hint file was found to be missing or corrupt during the open. */
     List<ListedSegment> withoutHint() {
         return eager.withoutHint();
     }
 
-    /** What the owner of a deferred load does on the loading thread. */
+    /** Callbacks of a deferred load, invoked on the loading thread. */
     public interface Observer {
 
-        /** The keydir is complete. {@link #await} returns after this has. */
+        /** Called when the keydir is complete, before {@link #await} returns. */
         default void filled() throws IOException {}
 
-        /** Called after {@link #filled}, with the segments whose hint turned out to be damaged. */
+        /** Called after {@link #filled}, with the segments whose hint file turned out to be corrupt. */
         default void completed(List<ListedSegment> withoutHint) {}
 
-        /** The keydir will never be complete. Lookups that need no damaged hint still work. */
+        /** Called if the load fails. Lookups that avoid the corrupt hint files still work. */
         void failed(Throwable failure);
     }
 
@@ -276,7 +277,7 @@ public final class KeydirLoad {
         settings.retire.accept(each.hint()::release);
     }
 
-    /** Loads the newest deferred segment of an inline store, for tests; returns whether there was one. */
+    /** For tests: loads the newest deferred segment of an inline store. Returns whether there was one. */
     public boolean loadNext() throws IOException {
         List<Pending> pending = loading == null ? List.of() : loading.pending();
         if (!pending.isEmpty()) {
@@ -285,7 +286,7 @@ public final class KeydirLoad {
         return !pending.isEmpty();
     }
 
-    /** Called by a lookup that has met a damaged hint, possibly under the lock of the write queue. */
+    /** Called by a lookup that hit a corrupt hint file, possibly under the write queue's lock. */
     private void awaitLoaded(Pending damaged) {
         if (settings.inline) {
             background.runStep(() -> load(damaged));
@@ -295,15 +296,15 @@ public final class KeydirLoad {
         }
     }
 
-    /** Whether {@link #await} would return at once. */
+    /** Whether the keydir is fully loaded. */
     public boolean isComplete() {
         return background.isComplete();
     }
 
     /**
-     * Waits until the keydir is complete.
+     * Waits until the keydir is fully loaded.
      *
-     * @throws io.stave.StaveException if the load has failed, or the store was closed first
+     * @throws io.stave.StaveException if the load failed, or the store was closed first
      */
     public void await() {
         background.await();
@@ -324,7 +325,7 @@ public final class KeydirLoad {
         background.cancel();
     }
 
-    /** Releases the hints after a failed open. The tables belong to the owner of the keydir's memory. */
+    /** Releases the hint files after a failed open. The tables are freed by the owner of the keydir's memory. */
     public void abandon() {
         if (loading != null) {
             loading.pending().forEach(each -> each.hint().release());

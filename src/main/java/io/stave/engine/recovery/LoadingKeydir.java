@@ -6,7 +6,7 @@ import io.stave.engine.format.hint.HintLookup;
 import io.stave.engine.format.hint.KeyFilter;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.keydir.Key;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeydirFiller;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.NewestRecord;
@@ -15,39 +15,39 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A keydir that is in use while it is still being filled. A lookup combines the table with the hints that are not
- * loaded yet, and the highest sequence wins (I3). Writes go straight to the table, where they win over every loaded
- * record.
+ * A keydir that serves requests while it is still being loaded. A lookup consults both the table and the hint files
+ * that are not loaded yet, and the highest sequence wins (I3). Writes go straight to the table, where they win over any
+ * loaded record.
  *
  * <pre>
  *   loader                                   reader
  *   offer all entries of a hint, flush       p = pending
- *   remove the hint from pending             look in the table
- *   …                                        pending != p: start again
- *   pending is empty: drop the tombstones    look in those hints of p that may hold a newer record
+ *   remove the hint from pending             search the table
+ *   …                                        retry if pending != p
+ *   pending is empty: drop the tombstones    search the hints in p that may hold a newer record
  * </pre>
  *
- * Every record is therefore in the table or in {@code p}. The second read of {@code pending} keeps a reader from
- * combining an old put in a hint with a table whose tombstones are already gone.
+ * Every record is therefore in the table or in {@code p}. Rereading {@code pending} stops a reader from combining an
+ * old put from a hint file with a table whose tombstones have already been dropped.
  *
- * <p>A write does not search the hints, so it reports the previous location only if that was in the table. The live
- * bytes still add up: the loader counts a record that it offers too late as garbage.
+ * <p>Writes do not search the hint files, so they report a previous location only if it was already in the table. Live
+ * byte counts still end up exact, because the loader counts an already superseded record as garbage.
  */
-final class LoadingKeydir implements Keydir {
+final class LoadingKeydir implements KeyDirectory {
 
     /** A sealed segment whose hint is not loaded yet. */
     record Pending(ListedSegment segment, HintLookup hint) {}
 
     private final KeydirFiller<?> filler;
-    private final Keydir table;
+    private final KeyDirectory table;
     private final Consumer<Pending> awaitLoaded;
 
-    /** By descending maximum sequence. Replaced under the monitor. */
+    /** In descending order of maximum sequence. Replaced under the monitor. */
     private volatile List<Pending> pending;
 
     private volatile boolean filled;
 
-    /** {@code awaitLoaded} returns when a segment has left {@link #pending}, and throws if it never will. */
+    /** {@code awaitLoaded} blocks until a segment has left {@link #pending}, and throws if it never will. */
     LoadingKeydir(KeydirFiller<?> filler, List<Pending> newestFirst, Consumer<Pending> awaitLoaded) {
         this.filler = filler;
         this.table = filler.keydir();
@@ -59,12 +59,12 @@ final class LoadingKeydir implements Keydir {
         return pending;
     }
 
-    /** All records of the segment are in the table. */
+    /** Records that all of a segment's entries are in the table. */
     synchronized void loaded(Pending segment) {
         pending = pending.stream().filter(other -> other != segment).toList();
     }
 
-    /** The filler has finished, so the table alone answers lookups. */
+    /** Records that the filler has finished, so that lookups use only the table. */
     void filled() {
         filled = true;
     }
@@ -87,7 +87,7 @@ final class LoadingKeydir implements Keydir {
         }
     }
 
-    /** Returns false if a hint was damaged; its segment is loaded by then, and the lookup must start again. */
+    /** Returns false if a hint file was corrupt. Its segment has been loaded by then, and the lookup must retry. */
     private boolean search(List<Pending> hints, long high, byte[] key, NewestRecord newest) {
         KeyFilter.Probe probe = new KeyFilter.Probe(high);
         for (Pending each : hints) {
@@ -126,7 +126,7 @@ final class LoadingKeydir implements Keydir {
         return table.remove(high, low, key, previous);
     }
 
-    // The callers of the following methods have waited for the load.
+    // Callers of the following methods must have waited for the load.
 
     @Override
     public boolean removeIf(long high, int low, Key key, int segment, int offset, Location previous) {
@@ -148,7 +148,7 @@ final class LoadingKeydir implements Keydir {
         return complete().count();
     }
 
-    private Keydir complete() {
+    private KeyDirectory complete() {
         if (!filled) {
             throw new IllegalStateException("the keydir is still loading");
         }

@@ -25,22 +25,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Finds out how far the unsealed segments are synced while somebody appends to them (I4). {@link UnsealedLog} does this
- * for a log that nobody writes.
+ * Tails the unsealed segments of a live writer to find how far they are synced (I4). {@link UnsealedLog} is the
+ * counterpart for a log without a writer.
  *
- * <p>A sync marker says that everything below an offset was forced, and all earlier segments to their ends; an entry in
- * the MANIFEST may say so too. Both are true as soon as they can be read, so what is found is safe to show, and no
- * recovery ever cuts it off. Synced bytes never change. Bytes behind them may: an append is visible while it is being
- * written, and is undone if it fails. So what looks like damage is read again, and is damage only below a sync marker.
+ * <p>A sync marker proves that its segment is synced up to an offset, and that all earlier segments are fully synced. A
+ * MANIFEST entry can prove the same. Both are true as soon as they are readable, so that prefix is safe to expose,
+ * immutable, and never truncated by recovery. Later bytes can still change: an append is visible while in progress and
+ * is rolled back if it fails. Apparent corruption is therefore reread, and counts as real only before a synced offset.
  *
- * <p>Reads only. One thread at a time.
+ * <p>Read-only. Not thread-safe.
  */
 public final class LogTailer {
 
-    /** How often to read bytes that are no record, before searching behind them byte by byte. */
-    private static final int LOOKS = 3;
+    /** How many times invalid bytes are read before falling back to a byte-by-byte search for sync markers. */
+    private static final int MAX_READS = 3;
 
-    /** Longer than it takes to write a group. */
+    /** Longer than a group append takes. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final StoreDirectory directory;
@@ -53,31 +53,33 @@ public final class LogTailer {
     }
 
     /**
-     * Returns for each unsealed segment the offset up to which it can be shown: as far as it is synced, or, if its
-     * writer is gone, up to the end that recovery will find.
+     * Returns the offset up to which each unsealed segment may be exposed: its synced length or, if the writer has
+     * died, the end that recovery will find.
      *
-     * @param unsealedSegments all unsealed segments of the store, by id
-     * @param thorough whether to search behind zeros too, as recovery does, which reads the files to their ends
-     * @throws java.nio.file.NoSuchFileException if a segment does not exist any more
-     * @throws CorruptionException if a header does not verify, or a segment is missing between two others
+     * @param unsealedSegments all unsealed segments, in id order
+     * @param thorough whether to search past zeros to the end of each file, as recovery does
+     * @throws java.nio.file.NoSuchFileException if a segment has been deleted
+     * @throws CorruptionException if a header is corrupt or the chain of segments has a gap
      */
     public long[] ends(List<UnsealedSegment> unsealedSegments, Manifest manifest, boolean thorough) throws IOException {
         if (unsealedSegments.isEmpty()) {
             return new long[0];
         }
-        if (thorough || abandoned.knows(manifest)) {
+        if (thorough || abandoned.isCached(manifest)) {
             Map<Long, Long> ends = abandoned.ends(manifest, true);
-            return ends == null ? syncedEnds(unsealedSegments, manifest, thorough) : shownUpTo(unsealedSegments, ends);
+            return ends == null
+                    ? syncedEnds(unsealedSegments, manifest, thorough)
+                    : visibleEnds(unsealedSegments, ends);
         }
         long[] synced = syncedEnds(unsealedSegments, manifest, false);
         if (unsealedSegments.stream().allMatch(unsealed -> unsealed.lastWalked() <= unsealed.lastShown())) {
-            return synced; // nothing was appended since, so it does not matter whether the writer is gone
+            return synced; // everything appended is already exposed, so the writer's liveness is irrelevant
         }
         Map<Long, Long> ends = abandoned.ends(manifest, false);
-        return ends == null ? synced : shownUpTo(unsealedSegments, ends);
+        return ends == null ? synced : visibleEnds(unsealedSegments, ends);
     }
 
-    private static long[] shownUpTo(List<UnsealedSegment> unsealedSegments, Map<Long, Long> ends) {
+    private static long[] visibleEnds(List<UnsealedSegment> unsealedSegments, Map<Long, Long> ends) {
         return unsealedSegments.stream()
                 .mapToLong(unsealed -> Math.max(unsealed.shown(), ends.getOrDefault(unsealed.id(), 0L)))
                 .toArray();
@@ -104,25 +106,25 @@ public final class LogTailer {
     }
 
     /**
-     * Looks for sync markers; returns whether the segment has one, so that all earlier segments are synced to their
-     * ends.
+     * Scans for sync markers. Returns whether the segment has one, which implies that all earlier segments are fully
+     * synced.
      */
     private boolean synced(UnsealedSegment unsealed, Manifest manifest, boolean thorough) throws IOException {
         manifest.segment(unsealed.id()).map(ListedSegment::length).ifPresent(unsealed::markSynced);
-        look(unsealed, thorough);
+        poll(unsealed, thorough);
         return unsealed.synced() > 0;
     }
 
     /**
-     * Returns the end of a segment that is forced, because {@code last} has a sync marker. The segment that follows it
-     * names the end; none does if it has no records.
+     * Returns the end of a segment that is known to be synced because {@code last} has a sync marker. The end is
+     * recorded in the successor's link. An empty segment has no such link.
      *
-     * <p>There is one exception. The first sync marker in a segment may only say that the earlier ones are forced, and
-     * a power cut may keep that marker and lose the link before it. Then the log ends at the end of the segment before.
+     * <p>There is one exception. A segment's first sync marker may cover only the earlier segments, and power loss can
+     * keep that marker but lose the link before it. The log then ends where the previous segment ends.
      */
     private long endBefore(UnsealedSegment last, UnsealedSegment unsealed, List<UnsealedSegment> later)
             throws IOException {
-        long end = namedEnd(unsealed, later);
+        long end = linkedEnd(unsealed, later);
         if (end > 0 || !holdsRecords(unsealed)) {
             return end;
         }
@@ -132,8 +134,8 @@ public final class LogTailer {
             throw new CorruptionException(
                     SegmentNames.segment(later.get(0).id()),
                     SegmentHeader.LENGTH,
-                    "a segment that goes on where " + SegmentNames.segment(unsealed.id()) + " has ended",
-                    "one that does not say so",
+                    "a link to the end of " + SegmentNames.segment(unsealed.id()),
+                    "no such link",
                     UnsealedLog.ADVICE);
         }
         return wholeLength(unsealed);
@@ -150,7 +152,7 @@ public final class LogTailer {
         }
     }
 
-    private long namedEnd(UnsealedSegment unsealed, List<UnsealedSegment> later) throws IOException {
+    private long linkedEnd(UnsealedSegment unsealed, List<UnsealedSegment> later) throws IOException {
         long end = 0;
         for (UnsealedSegment next : later) {
             if (next.header().predecessorId() == unsealed.id()) {
@@ -171,7 +173,7 @@ public final class LogTailer {
         }
     }
 
-    private void look(UnsealedSegment unsealed, boolean thorough) throws IOException {
+    private void poll(UnsealedSegment unsealed, boolean thorough) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(unsealed.id()))) {
             for (int look = 1; thorough || !zerosFollow(file, unsealed.walked()); look++) {
                 ScanResult result = walk(file, unsealed, thorough);
@@ -180,8 +182,8 @@ public final class LogTailer {
                 if (result.clean() || result.stop() == ScanResult.Stop.UNFINISHED_BATCH) {
                     return;
                 }
-                if (look == LOOKS) {
-                    unsealed.markSynced(searchBehind(file, unsealed, thorough));
+                if (look == MAX_READS) {
+                    unsealed.markSynced(searchSyncMarkers(file, unsealed, thorough));
                     return;
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);
@@ -193,10 +195,10 @@ public final class LogTailer {
     }
 
     /**
-     * Shows the records of a segment that are not shown yet, up to where it is synced or sealed.
+     * Visits the not yet exposed records of a segment, up to its synced or sealed length.
      *
-     * @param mapping of at least {@code end} bytes
-     * @throws CorruptionException if they do not verify
+     * @param mapping a mapping of at least {@code end} bytes
+     * @throws CorruptionException if a record is corrupt
      */
     public ScanResult replay(UnsealedSegment unsealed, Mapping mapping, long end, RecordVisitor visitor)
             throws IOException {
@@ -217,14 +219,15 @@ public final class LogTailer {
                 : scanner.follow(file, unsealed.header(), unsealed.walked(), unsealed.lastWalked());
     }
 
-    private static long searchBehind(ReadableFile file, UnsealedSegment unsealed, boolean thorough) throws IOException {
+    private static long searchSyncMarkers(ReadableFile file, UnsealedSegment unsealed, boolean thorough)
+            throws IOException {
         StoreId storeId = unsealed.header().storeId();
         return thorough
                 ? SyncMarkerSearch.furthest(file, storeId, unsealed.id(), unsealed.walked(), file.length())
                 : SyncMarkerSearch.furthestBeforeZeros(file, storeId, unsealed.id(), unsealed.walked());
     }
 
-    /** Whether nothing was appended behind {@code offset}, which takes only a look at a few bytes. */
+    /** A cheap check that nothing has been appended at {@code offset}. */
     private static boolean zerosFollow(ReadableFile file, long offset) throws IOException {
         ByteBuffer next = ByteBuffer.allocate(RecordFormat.HEADER_LENGTH);
         int n = file.read(next, offset);

@@ -26,12 +26,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds files of the store that the MANIFEST does not list. A crash has left them of rolls, merges, hints and installs,
- * and they are to be deleted. Files of others are ignored.
+ * Finds store files that the MANIFEST does not list. They are leftovers from a crash during a roll, merge, hint write
+ * or MANIFEST install, and are to be deleted. Unrelated files are ignored.
  *
- * <p>With the wrong MANIFEST all data would look orphaned. So each file is checked for what no crash leaves: a segment
- * of this store with an id above the ceiling, which is always raised before a segment is created; a file of another
- * store; one of a newer release. Reads only (I10).
+ * <p>With the wrong MANIFEST, all data would look orphaned. So this rejects any file that a crash cannot explain: a
+ * segment above the id ceiling (which is always raised first), a file from another store, or one from a newer release.
+ * Read-only (I10).
  */
 public final class OrphanFiles {
 
@@ -44,9 +44,9 @@ public final class OrphanFiles {
     }
 
     /**
-     * Returns the names of these files.
+     * Returns the names of the orphaned files.
      *
-     * @throws CorruptionException if one shows that MANIFEST and segments do not belong together
+     * @throws CorruptionException if one proves that the MANIFEST does not match the segments
      * @throws FormatVersionException if a newer release wrote one
      */
     public List<String> find() throws IOException {
@@ -55,50 +55,50 @@ public final class OrphanFiles {
             listed.add(SegmentNames.segment(segment.id()));
             listed.add(HintFile.name(segment.id()));
         }
-        listed.add(StoreFiles.OLD_KEYDIR); // no sign of a crash, and too large to be deleted during the open
+        listed.add(StoreFiles.OLD_KEYDIR); // not a crash leftover, and too large to delete during the open
         List<String> orphans = new ArrayList<>();
         for (String name : directory.list()) {
             if (StoreFiles.isOurs(name) && !listed.contains(name)) {
                 OptionalLong id = SegmentNames.parse(name);
                 if (id.isPresent()) {
-                    refuseIfNoCrashLeftIt(
+                    checkIsCrashLeftover(
                             name, id.getAsLong(), header(name, SegmentHeader.MAGIC, SegmentHeader.VERSION));
                 }
                 orphans.add(name);
             }
             OptionalLong blob = BlobNames.parseBlob(name);
             if (blob.isPresent() && blob.getAsLong() > manifest.segmentIdCeiling()) {
-                refuseIfNoCrashLeftIt(name, blob.getAsLong(), header(name, BlobFile.MAGIC, BlobFile.VERSION));
+                checkIsCrashLeftover(name, blob.getAsLong(), header(name, BlobFile.MAGIC, BlobFile.VERSION));
             }
             if (BlobNames.parseUpload(name).isPresent()) {
-                // Checks the version, because recovery may have to read the journal.
+                // Check the version now, because recovery may have to read the journal.
                 ByteBuffer unused = header(name, UploadJournal.MAGIC, UploadJournal.VERSION);
             }
         }
         return orphans;
     }
 
-    private void refuseIfNoCrashLeftIt(String name, long id, @Nullable ByteBuffer header) {
+    private void checkIsCrashLeftover(String name, long id, @Nullable ByteBuffer header) {
         if (header == null) {
             return;
         }
         long itsId = FileHeader.id(header);
         StoreId itsStore = FileHeader.storeId(header);
         FileHeader.verifyIdentity(header, name, manifest.knows(itsStore) ? itsStore : manifest.storeId(), itsId);
-        // A copy of a segment under another name proves nothing. A segment of another store may have any id: it was
-        // copied for a checkpoint that was not completed.
+        // A renamed copy of a segment proves nothing. A segment from an origin store may have any id, since an
+        // incomplete checkpoint can leave it behind.
         if (itsId == id && itsStore.equals(manifest.storeId()) && id > manifest.segmentIdCeiling()) {
             throw new CorruptionException(
                     ManifestFile.NAME,
                     0,
-                    "a manifest that knows of " + name,
+                    "a manifest that covers " + name,
                     "one that reserved segment ids up to " + manifest.segmentIdCeiling()
                             + ": an older one was put back",
                     "Put the newest MANIFEST back, or restore all files of one backup.");
         }
     }
 
-    /** Returns the header of a segment or blob; null if it does not verify, as after a crash, or cannot be read. */
+    /** Returns a file's header, or null if it is unreadable or invalid, as it may be after a crash. */
     private @Nullable ByteBuffer header(String name, long magic, int newest) {
         try (ReadableFile file = directory.open(name)) {
             return FileHeader.read(file, magic, newest);

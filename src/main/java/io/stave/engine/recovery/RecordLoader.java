@@ -15,9 +15,9 @@ import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.KeyRange;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.KeydirFiller;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.keydir.RecordFeed;
@@ -31,16 +31,15 @@ import org.agrona.collections.Long2LongCounterMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads records into the keydir that is being recovered, through its {@link KeydirFiller}, and sums up the
- * {@link SegmentTally} of each segment. The order does not matter: the largest sequence of a key wins (I3).
- * Thread-safe. Each record must be offered only once.
+ * Feeds records to a {@link KeydirFiller} during recovery, and accumulates each segment's {@link SegmentTally}. Records
+ * may arrive in any order, since the highest sequence of a key wins (I3), but each only once. Thread-safe.
  */
-public final class RecordLoader<K extends Keydir> {
+public final class RecordLoader<K extends KeyDirectory> {
 
-    /** The most keys to expect from segments without a hint, because many of their records may be of one key. */
-    private static final long MOST_GUESSED = 1 << 22;
+    /** Caps the key estimate for segments without a hint file, whose records may mostly be overwrites. */
+    private static final long MAX_ESTIMATED_KEYS = 1 << 22;
 
-    /** Why a valid hint is not used for a keydir of whole keys, if it was made for one of fingerprints. */
+    /** Why a full-key keydir rejects a valid hint file that was written for the compact keydir. */
     static final String MAY_LACK_KEYS = "it may lack keys that share their fingerprint with another one";
 
     private final StoreDirectory directory;
@@ -48,9 +47,9 @@ public final class RecordLoader<K extends Keydir> {
     private final KeydirFiller<K> filler;
     private final Runnable checkCancelled;
     private final Map<Integer, SegmentTally> tallies = new ConcurrentHashMap<>();
-    private final Map<Thread, Worker> workers = new ConcurrentHashMap<>();
+    private final Map<Thread, ThreadState> workers = new ConcurrentHashMap<>();
 
-    /** {@code checkCancelled} runs at each record, and throws to end the load. */
+    /** {@code checkCancelled} runs for each record, and throws to abort the load. */
     RecordLoader(StoreDirectory directory, KeyHash hash, KeydirFiller<K> filler, Runnable checkCancelled) {
         this.checkCancelled = checkCancelled;
         this.directory = directory;
@@ -58,7 +57,7 @@ public final class RecordLoader<K extends Keydir> {
         this.filler = filler;
     }
 
-    /** Returns the tally of a segment, which is complete when the loading has ended. */
+    /** Returns a segment's tally, which is final once the load has finished. */
     public SegmentTally tally(long segmentId) {
         return tallies.computeIfAbsent((int) segmentId, id -> new SegmentTally());
     }
@@ -83,7 +82,7 @@ public final class RecordLoader<K extends Keydir> {
                 guessed += records(segment, segment.length(), estimate);
             }
         }
-        return entries + Math.min(guessed, MOST_GUESSED);
+        return entries + Math.min(guessed, MAX_ESTIMATED_KEYS);
     }
 
     private long records(ListedSegment segment, long length, RecordEstimate estimate) {
@@ -91,34 +90,34 @@ public final class RecordLoader<K extends Keydir> {
             return estimate.of(directory, segment.storeId(), segment.id(), length)
                     .records();
         } catch (IOException | CorruptionException | FormatVersionException e) {
-            return 0; // loading the segment reports what is wrong
+            return 0; // reported when the segment is loaded
         }
     }
 
-    /** Ends the loading, after all threads have ended, and returns the keydir. */
+    /** Finishes the load and returns the keydir. All loading threads must be done. */
     public K finish() {
-        workers.values().forEach(Worker::finish);
+        workers.values().forEach(ThreadState::finish);
         workers.clear();
         return filler.finish(checkCancelled);
     }
 
-    /** Moves the records that the calling thread has offered into the keydir. */
+    /** Flushes the calling thread's buffered records into the keydir. */
     void flush() {
         worker().feed.flush();
     }
 
-    /** The same for all threads, none of which may be offering. */
+    /** Flushes every thread's buffer. No thread may be offering records. */
     void flushAll() {
         workers.values().forEach(worker -> worker.feed.flush());
     }
 
-    private Worker worker() {
-        return workers.computeIfAbsent(Thread.currentThread(), thread -> new Worker());
+    private ThreadState worker() {
+        return workers.computeIfAbsent(Thread.currentThread(), thread -> new ThreadState());
     }
 
-    /** Returns a visitor that offers each record of a segment; for one thread. */
+    /** Returns a visitor that loads the records of one segment. Use it only on the calling thread. */
     public RecordVisitor visitor(long segmentId) {
-        Offer offer = new Offer(segmentId);
+        SegmentFeed offer = new SegmentFeed(segmentId);
         return record -> offer.offer(
                 record.buffer(),
                 record.keyPosition(),
@@ -131,22 +130,22 @@ public final class RecordLoader<K extends Keydir> {
     }
 
     /**
-     * Loads a sealed segment by reading it.
+     * Loads a sealed segment by scanning it.
      *
-     * @throws CorruptionException if anything in it does not verify
+     * @throws CorruptionException if the segment is corrupt
      */
     void scan(ReadableFile file, ListedSegment segment) throws IOException {
         ScanResult unused = SealedFiles.scan(worker().scanner, file, segment, visitor(segment.id()));
     }
 
     /**
-     * Loads a sealed segment from its hint; returns null, or why the hint cannot be used.
+     * Loads a sealed segment from its hint file. Returns null on success, or the reason why the file is unusable.
      *
-     * @param allKeys whether the hint must list all keys, even if some share a fingerprint
+     * @param allKeys whether the file must list every key, even if fingerprints collide
      */
     @Nullable
     String loadHint(ListedSegment segment, boolean allKeys) {
-        Offer offer = new Offer(segment.id());
+        SegmentFeed offer = new SegmentFeed(segment.id());
         try (HintReader hint =
                 HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
             if (allKeys && mayLackKeys(hint, segment)) {
@@ -166,9 +165,8 @@ public final class RecordLoader<K extends Keydir> {
             return null;
         } catch (BadHintException e) {
             if (offer.offered > 0) {
-                // The whole hint was verified before the first entry was shown, so somebody has changed it since.
-                // Reading
-                // the segment now would count records twice.
+                // The file was fully verified before the first entry, so it has changed since. Scanning the segment now
+                // would count records twice.
                 throw new StoreIOException(
                         "the hint of segment " + segment.id() + " changed while it was read", new IOException(e));
             }
@@ -177,24 +175,24 @@ public final class RecordLoader<K extends Keydir> {
     }
 
     /**
-     * Whether the hint may lack keys that share a fingerprint. Each record has its own sequence, so the range of
-     * sequences limits the number of keys.
+     * Whether the hint file may omit keys with colliding fingerprints. Sequences are unique, so the segment's sequence
+     * range bounds its key count.
      */
     static boolean mayLackKeys(HintReader hint, ListedSegment segment) {
         return !hint.listsAllKeys(segment.maxSequence() - segment.minSequence() + 1);
     }
 
-    /** Returns the flags that the keydir keeps with the location of a record that is no tombstone. */
+    /** Returns the keydir flags for a record that is not a tombstone. */
     public static int locationFlags(int kind, boolean expires) {
         return Location.flags(expires, kind == RecordFormat.BLOB);
     }
 
-    /** The buffers and counts of one thread. Memory is reused, because the first touch of new memory takes long. */
-    private final class Worker {
+    /** Per-thread buffers and counters. Buffers are reused because first-touch page faults are slow. */
+    private final class ThreadState {
         private final FileWindow window = new FileWindow();
         private final SegmentScanner scanner = new SegmentScanner();
         private final Fingerprint fingerprint = new Fingerprint();
-        private final KeyRange key = new KeyRange();
+        private final KeySlice key = new KeySlice();
         private final Long2LongCounterMap liveBytes = new Long2LongCounterMap(0);
         private final Long2LongCounterMap tombstoneBytes = new Long2LongCounterMap(0);
         private final RecordFeed feed = filler.feed(lost -> liveBytes.getAndAdd(lost.segment, -lost.length));
@@ -208,13 +206,13 @@ public final class RecordLoader<K extends Keydir> {
     }
 
     /** Offers the records of one segment, on one thread. */
-    private final class Offer {
+    private final class SegmentFeed {
         private final int handle;
         private final SegmentTally tally;
-        private final Worker worker = worker();
+        private final ThreadState worker = worker();
         private long offered;
 
-        Offer(long segmentId) {
+        SegmentFeed(long segmentId) {
             this.handle = (int) segmentId;
             this.tally = tally(segmentId);
         }

@@ -7,10 +7,10 @@ import io.stave.RecoveryReport;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.disk.Reserve;
 import io.stave.engine.format.hint.HintFile;
-import io.stave.engine.format.manifest.KeptChanges;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.format.manifest.RetentionState;
 import io.stave.engine.format.manifest.StoreSecret;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.format.segment.SegmentNames;
@@ -30,12 +30,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Opens what is on the disk: inspects it first, then acts (I10).
+ * Recovers a store from disk in two phases: a read-only inspection, and then the changes (I10).
  *
- * <p>It acts in this order, so that a crash between any two steps leads the next recovery to the same state: cut the
- * torn end and force the rest; install a MANIFEST that lists everything kept as sealed, with new ceilings; delete what
- * that does not list; map the segments. Nothing is mapped before it is truncated (I9), and nothing is ever appended
- * behind a cut: the log goes on in a new segment.
+ * <p>The changes are ordered so that a crash between any two steps leads the next recovery to the same state:
+ *
+ * <ol>
+ *   <li>Truncate the torn tail and sync the rest.
+ *   <li>Install a MANIFEST with new ceilings that lists every surviving segment as sealed.
+ *   <li>Delete the files that it does not list.
+ *   <li>Map the segments.
+ * </ol>
+ *
+ * <p>Segments are truncated before they are mapped (I9). A truncated segment is never appended to; the log continues in
+ * a new one.
  */
 public final class Recovery {
 
@@ -50,10 +57,10 @@ public final class Recovery {
     private final long started = System.nanoTime();
 
     /**
-     * Creates it.
+     * Prepares a recovery.
      *
-     * @param reserve gives space for a MANIFEST if the disk has none
-     * @param oldestUpload uploads that were begun before this time, in epoch milliseconds, are given up
+     * @param reserve reserved space for writing a MANIFEST on a full disk
+     * @param oldestUpload uploads started before this time, in epoch milliseconds, are discarded
      */
     public Recovery(
             StoreDirectory directory,
@@ -71,11 +78,11 @@ public final class Recovery {
     }
 
     /**
-     * A store that is ready for use.
+     * The state of a recovered store.
      *
-     * @param blobs already taken, unless the load is deferred
-     * @param left files that are not needed any more, to be deleted in the background
-     * @param withoutHint the segments whose hints are to be written in the background
+     * @param blobs already reconciled, unless the load is deferred
+     * @param left obsolete files to delete in the background
+     * @param withoutHint the segments whose hint files must be written in the background
      */
     public record Recovered(
             Manifest manifest,
@@ -89,16 +96,16 @@ public final class Recovery {
             List<ListedSegment> withoutHint) {}
 
     /**
-     * Recovers the store, or creates it in a directory that holds none.
+     * Recovers the store, or creates one if the directory has none.
      *
-     * @throws CorruptionException if something that was once durable is missing or damaged; then nothing was changed
+     * @throws CorruptionException if previously durable data is missing or corrupt, in which case nothing was modified
      */
     public Recovered run() throws IOException {
 
         boolean created = !directory.exists(ManifestFile.NAME);
         if (created) {
-            StoreFiles.refuseOrphans(directory);
-            install(Manifest.first(StoreId.random(), StoreSecret.random()).withKept(KeptChanges.NOTHING_DROPPED));
+            StoreFiles.checkNoDataFiles(directory);
+            install(Manifest.first(StoreId.random(), StoreSecret.random()).withKept(RetentionState.NOTHING_DROPPED));
         }
         Manifest manifest = ManifestFile.read(directory);
         KeyHash hash = new KeyHash(manifest.secret().first(), manifest.secret().second());
@@ -123,7 +130,7 @@ public final class Recovery {
             LiveSegments segments = new LiveSegments(mapped);
             BlobInventory blobs = new BlobInventory(directory, load.keydir(), segments, oldestUpload);
             if (!load.isDeferred()) {
-                blobs.take().forEach(blobs::deleteBlob);
+                blobs.reconcile().forEach(blobs::deleteBlob);
                 orphansDeleted.addAll(blobs.deleted());
             }
             progress.end();
@@ -189,7 +196,7 @@ public final class Recovery {
         }
     }
 
-    /** Deletes a file that is not listed. If that fails, it is ignored until the next open. */
+    /** Deletes an unlisted file. On failure, it stays until the next open. */
     private boolean delete(String name) {
         return obsoleteFiles.delete(name);
     }
@@ -214,14 +221,15 @@ public final class Recovery {
     }
 
     /**
-     * Cuts off the zeros that the last writer has left after the end of a sealed segment. Each cut costs an fsync, so a
-     * large store does this when its keydir is loaded.
+     * Truncates the preallocated zeros after the end of a sealed segment. Each truncation costs an fsync, so a large
+     * store defers this until its keydir is loaded.
      */
     public static void trim(StoreDirectory directory, StoreId storeId, ListedSegment listed) throws IOException {
         String name = SegmentNames.segment(listed.id());
         boolean slack;
         try (ReadableFile file = directory.open(name)) {
-            // Not files of another store, which a checkpoint may share: they may be mapped there, zeros included.
+            // Skip files from another store. A checkpoint may share them with that store, which may have the zeros
+            // mapped.
             slack = listed.storeId().equals(storeId) && file.length() > listed.length();
         }
         if (slack) {

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The first half of recovery: reads what the MANIFEST lists, begins to load the keydir, and plans (I10). Writes
- * nothing.
+ * The read-only first phase of recovery (I10). Reads the segments that the MANIFEST lists, starts loading the keydir,
+ * and produces a {@link RecoveryPlan}.
  *
- * <p>Unsealed segments are read one after the other, because the end of the log in one decides about the next
- * ({@link UnsealedLog}). At the same time sealed ones are loaded in parallel ({@link KeydirLoad}).
+ * <p>Unsealed segments are scanned in order, because where one ends decides whether the next is kept
+ * ({@link UnsealedLog}). Sealed segments are loaded in parallel with that ({@link KeydirLoad}).
  */
 final class RecoveryInspection {
 
@@ -37,7 +37,7 @@ final class RecoveryInspection {
     /**
      * Inspects the store and loads the keydir.
      *
-     * @throws CorruptionException if something that was once durable is missing or damaged
+     * @throws CorruptionException if previously durable data is missing or corrupt
      */
     RecoveryPlan inspect(KeydirLoad load) throws IOException {
         List<ListedSegment> sealed = new ArrayList<>();
@@ -51,7 +51,7 @@ final class RecoveryInspection {
 
         progress.end();
         load.loadNow(manifest.segments(), active.isEmpty() ? List.of() : List.of(() -> log.walk(active)), bytesOfLog);
-        log.kept().forEach(this::refuseIfAboveCeiling);
+        log.kept().forEach(this::checkSequenceCeiling);
 
         List<ListedSegment> segments = new ArrayList<>(sealed);
         segments.addAll(log.kept());
@@ -70,10 +70,10 @@ final class RecoveryInspection {
     }
 
     /**
-     * The ceiling is always raised before sequences are used (I3), so a larger sequence shows that the MANIFEST is an
-     * older one.
+     * The ceiling is always raised before sequences are used (I3), so a higher sequence proves that the MANIFEST is
+     * stale.
      */
-    private void refuseIfAboveCeiling(ListedSegment kept) {
+    private void checkSequenceCeiling(ListedSegment kept) {
         if (kept.maxSequence() > manifest.sequenceCeiling()) {
             throw new CorruptionException(
                     ManifestFile.NAME,

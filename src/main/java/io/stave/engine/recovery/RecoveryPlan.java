@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What recovery has found and is going to do; nothing was written yet (I10).
+ * The changes that recovery will make, computed before anything is written (I10).
  *
- * @param segments the segments to go on with, all sealed
- * @param unsealed the ids of those among them that must be cut, forced and sealed first
- * @param dropped listed segments to be deleted, because they lie behind a cut or have no records
- * @param behindCut the file names of those behind a cut
- * @param cuts where the log is cut
- * @param orphans files that no MANIFEST lists
- * @param scanned how many unsealed segments were scanned
- * @param bytesScanned the bytes of those
+ * @param segments the surviving segments, all described as sealed
+ * @param unsealed the ids of those that must first be truncated, synced and sealed
+ * @param dropped listed segments to delete, because they are empty or follow a truncation point
+ * @param behindCut the file names of those that follow a truncation point
+ * @param cuts where the log is truncated
+ * @param orphans files that the MANIFEST does not list
+ * @param scanned the number of unsealed segments scanned
+ * @param bytesScanned the bytes scanned in them
  */
 record RecoveryPlan(
         List<ListedSegment> segments,

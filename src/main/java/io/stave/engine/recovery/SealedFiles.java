@@ -11,7 +11,7 @@ import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 
-/** Verifies the files of sealed segments. */
+/** Verifies sealed segment files against their MANIFEST entries. */
 public final class SealedFiles {
 
     private SealedFiles() {}
@@ -23,9 +23,9 @@ public final class SealedFiles {
     }
 
     /**
-     * Shows all records of a segment and verifies each of them; the digest proves that none is missing.
+     * Verifies and visits every record of a segment. The digest proves that none is missing.
      *
-     * @throws CorruptionException if anything does not verify
+     * @throws CorruptionException if the segment is corrupt
      */
     public static ScanResult scan(ReadableFile file, ListedSegment segment, RecordVisitor visitor) throws IOException {
         return scan(new SegmentScanner(), file, segment, visitor);
@@ -48,7 +48,7 @@ public final class SealedFiles {
         return result;
     }
 
-    /** Checks that the file exists, belongs to this segment, and is as long as when it was sealed. */
+    /** Checks that the file exists, has the right header, and is at least its sealed length. */
     public static void check(Opener files, ListedSegment segment) throws IOException {
         String name = SegmentNames.segment(segment.id());
         try (ReadableFile file = files.open(segment)) {

@@ -21,12 +21,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Loads sealed segments into the keydir, in parallel and in any order: from their hints, or by reading segments whose
- * hint is missing or wrong. Writes nothing.
+ * Loads sealed segments into the keydir in parallel, from their hint files or, if those are missing or unusable, by
+ * scanning. Read-only.
  */
 final class SegmentLoader {
 
-    /** The name of the threads that open a store. */
+    /** The name of the loading threads. */
     static final String THREAD = "stave-recover";
 
     private final StoreDirectory directory;
@@ -43,9 +43,9 @@ final class SegmentLoader {
     private final AtomicLong bytesScanned = new AtomicLong();
 
     /**
-     * Reads hints from {@code directory} and segments through {@code files}.
+     * Reads hint files from {@code directory} and segments through {@code files}.
      *
-     * @param byKeys whether the keydir holds whole keys, so that a hint must list keys that share a fingerprint
+     * @param byKeys whether the keydir stores full keys, so that hint files must list keys with colliding fingerprints
      */
     SegmentLoader(
             StoreDirectory directory,
@@ -62,46 +62,45 @@ final class SegmentLoader {
         this.threads = threads;
     }
 
-    /** A part of the loading, which reports its own progress. */
+    /** A loading task that reports its own progress. */
     @FunctionalInterface
-    interface Part {
+    interface Task {
         void load() throws IOException;
     }
 
-    /** Loads the segments and, beginning with these, other parts of {@code bytes} bytes. */
-    void load(List<ListedSegment> sealed, List<Part> others, long bytes) throws IOException {
-        List<Part> parts = new ArrayList<>(others);
+    /** Loads the segments in parallel with {@code others}, which are started first and read {@code bytes} in total. */
+    void load(List<ListedSegment> sealed, List<Task> others, long bytes) throws IOException {
+        List<Task> parts = new ArrayList<>(others);
         sealed.forEach(segment -> parts.add(() -> load(segment)));
         progress.begin(
                 Phase.LOAD,
                 bytes + sealed.stream().mapToLong(ListedSegment::length).sum());
-        Parallel.forEach(THREAD, parts, threads, Part::load);
+        Parallel.forEach(THREAD, parts, threads, Task::load);
         progress.end();
     }
 
-    /** The hints that exist and could not be used. */
+    /** The hint files that exist but were unusable. */
     List<RejectedHint> rejected() {
         return List.copyOf(rejected);
     }
 
-    /** The segments whose hint must be written again, by id. */
+    /** The segments whose hint file must be rebuilt, in id order. */
     List<ListedSegment> withoutHint() {
         return withoutHint.stream()
                 .sorted(Comparator.comparingLong(ListedSegment::id))
                 .toList();
     }
 
-    /** How many segments were loaded from their hints. */
+    /** The number of segments loaded from hint files. */
     int fromHints() {
         return fromHints.get();
     }
 
-    /** How many segments were read. */
+    /** The number of segments loaded by scanning. */
     int scanned() {
         return scanned.get();
     }
 
-    /** The bytes of those. */
     long bytesScanned() {
         return bytesScanned.get();
     }
@@ -111,7 +110,7 @@ final class SegmentLoader {
         SealedFiles.check(files, segment);
         String unusable = loader.loadHint(segment, byKeys);
         if (RecordLoader.MAY_LACK_KEYS.equals(unusable) && !verifies(segment)) {
-            unusable = loader.loadHint(segment, false); // the segment is damaged, so this hint is better than nothing
+            unusable = loader.loadHint(segment, false); // the segment is corrupt, so this hint file is the best source
         }
         if (unusable == null) {
             fromHints.incrementAndGet();
@@ -119,7 +118,7 @@ final class SegmentLoader {
                 withoutHint.add(segment);
             }
         } else {
-            if (!RecordLoader.MAY_LACK_KEYS.equals(unusable) && isThere(HintFile.name(segment.id()))) {
+            if (!RecordLoader.MAY_LACK_KEYS.equals(unusable) && hintExists(HintFile.name(segment.id()))) {
                 rejected.add(new RejectedHint(HintFile.name(segment.id()), unusable));
             }
             withoutHint.add(segment);
@@ -146,8 +145,8 @@ final class SegmentLoader {
         }
     }
 
-    /** If nobody can tell whether a hint exists, it counts as one that cannot be used. */
-    private boolean isThere(String hint) {
+    /** On an I/O error, assumes that the file exists, so that it is reported as unusable. */
+    private boolean hintExists(String hint) {
         try {
             return directory.exists(hint);
         } catch (IOException e) {

@@ -24,16 +24,16 @@ import java.util.Map;
 import java.util.function.LongFunction;
 
 /**
- * Reads the segments that a crash has left unsealed, in the order of the log, and decides where the log ends (I4).
+ * Scans the segments left unsealed by a crash, in log order, and determines where the log ends (I4).
  *
- * <p>It ends at the first tear. Everything behind that is dropped, later segments included, because the log must have
- * no gap. But if a sync marker lies behind the tear, or in a later segment, the missing part was once durable, and this
- * is corruption. Reads only (I10).
+ * <p>The log ends at the first torn write. Everything after it is dropped, including later segments, because the log
+ * must have no gaps. But if a sync marker covers the tear, or a later segment has one, the missing data was once
+ * durable and this is corruption. Read-only (I10).
  */
 public final class UnsealedLog {
 
     public static final String ADVICE =
-            "These bytes were once on stable storage, so this is not the trace of a crash. Keep a copy of the store, check the disk, and restore a"
+            "These bytes were once on stable storage, so a crash cannot explain this. Keep a copy of the store, check the disk, and restore a"
                     + " backup.";
 
     private final StoreDirectory directory;
@@ -42,7 +42,7 @@ public final class UnsealedLog {
     private final ProgressMeter progress;
     private final SegmentScanner scanner = new SegmentScanner();
 
-    /** The length of each segment by its id, as the next one names it; 0 if the log did not reach that one. */
+    /** Each segment's length by id, as recorded in its successor's link. 0 if the log never reached the successor. */
     private final Map<Long, Long> ends = new HashMap<>();
 
     private final List<ListedSegment> kept = new ArrayList<>();
@@ -52,7 +52,7 @@ public final class UnsealedLog {
     private int scanned;
     private long bytesScanned;
 
-    /** {@code visitors} returns a visitor for the records of a segment, by its id. */
+    /** {@code visitors} maps a segment id to the visitor for its records. */
     UnsealedLog(
             StoreDirectory directory, StoreId storeId, LongFunction<RecordVisitor> visitors, ProgressMeter progress) {
         this.directory = directory;
@@ -61,27 +61,27 @@ public final class UnsealedLog {
         this.progress = progress;
     }
 
-    /** The segments to be sealed, with length and digest. Those without records are not among them. */
+    /** The non-empty segments to seal, with their lengths and digests. */
     List<ListedSegment> kept() {
         return kept;
     }
 
-    /** The segments that the MANIFEST must not list any more: those behind a cut, and those without records. */
+    /** The segments to remove from the MANIFEST: those that are empty or follow the truncation point. */
     List<ListedSegment> dropped() {
         return dropped;
     }
 
-    /** The file names of the segments behind a cut. */
+    /** The file names of the segments after the truncation point. */
     List<String> behindCut() {
         return behindCut;
     }
 
-    /** Where the log was cut. */
+    /** Where the log is truncated. */
     List<RecoveryReport.Cut> cuts() {
         return cuts;
     }
 
-    /** How many segments had records. */
+    /** The number of non-empty segments scanned. */
     int scanned() {
         return scanned;
     }
@@ -90,7 +90,7 @@ public final class UnsealedLog {
         return bytesScanned;
     }
 
-    /** Reads the unsealed segments, which must be sorted by id, and shows their records. */
+    /** Scans the unsealed segments, which must be in id order, and visits their records. */
     void walk(List<ListedSegment> unsealed) throws IOException {
         List<SegmentHeader> headers = new ArrayList<>();
         for (ListedSegment entry : unsealed) {
@@ -104,14 +104,14 @@ public final class UnsealedLog {
             boolean whole = walk(headers, unsealed, i);
             if (!whole) {
                 for (ListedSegment later : unsealed.subList(i + 1, unsealed.size())) {
-                    dropOneBehindCut(later);
+                    dropAfterCut(later);
                 }
                 break;
             }
         }
     }
 
-    /** The length of the files, for the progress. */
+    /** Returns the total file length, for progress reporting. */
     long bytes(List<ListedSegment> unsealed) throws IOException {
         long bytes = 0;
         for (ListedSegment entry : unsealed) {
@@ -122,11 +122,11 @@ public final class UnsealedLog {
         return bytes;
     }
 
-    /** Drops a segment behind a cut. One that was created ahead and never used is not reported. */
-    private void dropOneBehindCut(ListedSegment later) throws IOException {
+    /** Drops a segment after the truncation point. An unused preallocated segment is not reported. */
+    private void dropAfterCut(ListedSegment later) throws IOException {
         dropped.add(later);
         try (ReadableFile file = open(later.id())) {
-            if (lastByte(file, SegmentHeader.LENGTH, file.length()) > SegmentHeader.LENGTH) {
+            if (dataEnd(file, SegmentHeader.LENGTH, file.length()) > SegmentHeader.LENGTH) {
                 behindCut.add(file.name());
             }
         }
@@ -141,7 +141,7 @@ public final class UnsealedLog {
         }
     }
 
-    /** Reads segment {@code i}; returns whether it is complete, so that the log goes on in the next one. */
+    /** Scans segment {@code i}. Returns whether it is complete, so that the log continues in the next one. */
     private boolean walk(List<SegmentHeader> headers, List<ListedSegment> unsealed, int i) throws IOException {
         SegmentHeader header = headers.get(i);
         long id = header.segmentId();
@@ -153,13 +153,13 @@ public final class UnsealedLog {
             bytesScanned += result.end();
             progress.advance(fileLength);
             boolean whole = wanted == 0 ? result.clean() : result.end() == wanted;
-            refuseIfForced(unsealed, i, file, result, whole);
+            checkManifestLengths(unsealed, i, file, result, whole);
             if (!whole) {
-                refuseIfSynced(headers, i, file, result, fileLength);
+                checkSyncMarkers(headers, i, file, result, fileLength);
                 cuts.add(new RecoveryReport.Cut(
                         file.name(),
                         result.end(),
-                        lastByte(file, result.end(), fileLength) - result.end(),
+                        dataEnd(file, result.end(), fileLength) - result.end(),
                         result.reason()));
             }
             if (result.records() > 0) {
@@ -173,14 +173,13 @@ public final class UnsealedLog {
     }
 
     /**
-     * Checks the lengths that the MANIFEST records as forced, in this segment and in later ones, which a cut would
-     * drop.
+     * Throws if truncating here would drop bytes that the MANIFEST records as synced, in this segment or a later one.
      */
-    private static void refuseIfForced(
+    private static void checkManifestLengths(
             List<ListedSegment> unsealed, int i, ReadableFile file, ScanResult result, boolean whole) {
         long forced = unsealed.get(i).length();
         if (result.end() < forced) {
-            String expected = result.clean() ? forced + " bytes that were forced" : result.expected();
+            String expected = result.clean() ? forced + " synced bytes" : result.expected();
             throw new CorruptionException(file.name(), result.stoppedAt(), expected, result.actual(), ADVICE);
         }
         boolean later = unsealed.subList(i + 1, unsealed.size()).stream().anyMatch(listed -> listed.length() > 0);
@@ -189,7 +188,7 @@ public final class UnsealedLog {
         }
     }
 
-    private void refuseIfSynced(
+    private void checkSyncMarkers(
             List<SegmentHeader> headers, int i, ReadableFile file, ScanResult result, long fileLength)
             throws IOException {
         long tear = result.end();
@@ -208,8 +207,8 @@ public final class UnsealedLog {
         }
     }
 
-    /** Returns the offset behind the last byte that is not zero. */
-    private static long lastByte(ReadableFile file, long from, long fileLength) throws IOException {
+    /** Returns the offset just past the last nonzero byte. */
+    private static long dataEnd(ReadableFile file, long from, long fileLength) throws IOException {
         ByteBuffer chunk = ByteBuffer.allocate(64 * 1024);
         long last = from;
         for (long at = from; at < fileLength; at += chunk.capacity()) {

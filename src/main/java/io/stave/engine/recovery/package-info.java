@@ -1,6 +1,6 @@
 /**
- * Opens what is on the disk. {@link io.stave.engine.recovery.Recovery} first inspects, reading only, then acts (I4,
- * I10).
+ * Crash recovery and keydir loading. {@link io.stave.engine.recovery.Recovery} inspects the store read-only before it
+ * changes anything (I4, I10).
  */
 @NullMarked
 package io.stave.engine.recovery;

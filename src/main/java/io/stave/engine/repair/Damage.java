@@ -5,18 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A damaged segment and what can be kept of it.
+ * A damaged segment and what can be salvaged from it.
  *
- * @param segment the segment as the MANIFEST lists it
- * @param file its file
- * @param reason what is wrong, in words
- * @param end where the segment ends; nothing is kept of what lies behind
- * @param kept how many records verify
- * @param lost the parts before the end that do not verify; empty for a segment that is only rewritten together with
+ * @param segment its MANIFEST entry
+ * @param file its file name
+ * @param reason a description of the damage
+ * @param end the segment's end offset; nothing after it is kept
+ * @param kept the number of valid records
+ * @param lost the corrupt ranges before {@code end}; empty for an intact segment that is only rewritten along with
  *     others
- * @param cut what lies behind the end of an unsealed segment, and an open would cut off too: torn, and never known to
- *     be durable; null if there is nothing
- * @param records the records in the lost parts that the hint lists; null if there is no valid hint
+ * @param cut the torn tail of an unsealed segment, which was never known to be durable and which an open would also
+ *     truncate; null if there is none
+ * @param records the hint file's entries within the lost ranges; null if there is no valid hint file
  */
 public record Damage(
         ListedSegment segment,
@@ -28,21 +28,21 @@ public record Damage(
         @Nullable Range cut,
         @Nullable List<LostRecord> records) {
 
-    /** The reason for an unsealed segment that is whole, while another one is damaged. */
-    static final String BESIDE = "it goes with one that is damaged";
+    /** The reason given for an intact unsealed segment when another one is damaged. */
+    static final String COLLATERAL = "it is intact, but is rewritten along with a damaged segment";
 
-    /** Whether the segment is only there because of another one. */
-    boolean beside() {
-        return reason.equals(BESIDE);
+    /** Whether the segment is included only because another one is damaged. */
+    boolean isCollateral() {
+        return reason.equals(COLLATERAL);
     }
 
-    /** The bytes from {@code from} up to {@code to}, exclusive, which do not verify. */
+    /** The corrupt byte range [{@code from}, {@code to}). */
     public record Range(long from, long to) {}
 
     /**
      * A lost record.
      *
-     * @param tombstone whether it is a tombstone; then it is written again from the hint, and nothing is lost
+     * @param tombstone whether it is a tombstone, in which case it is recreated from the hint file and nothing is lost
      */
     public record LostRecord(long offset, int length, long version, boolean tombstone, byte[] key) {}
 }

@@ -15,10 +15,7 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/**
- * Writes hints again from their segments, and replaces the old ones, each in one step. Holds the lock of the store
- * until it is closed.
- */
+/** Rebuilds hint files from their segments, replacing each atomically. Holds the store lock until it is closed. */
 public final class HintRebuild implements Closeable {
 
     private final StoreDirectory directory;
@@ -30,9 +27,9 @@ public final class HintRebuild implements Closeable {
     }
 
     /**
-     * Takes the lock of a store.
+     * Acquires the store lock.
      *
-     * @throws io.stave.StoreLockedException if somebody has it open
+     * @throws io.stave.StoreLockedException if the store is open for writing
      */
     public static HintRebuild open(Path store) throws IOException {
         StoreDirectory directory = RealDirectory.open(store);
@@ -45,12 +42,12 @@ public final class HintRebuild implements Closeable {
     }
 
     /**
-     * Writes the hint of a sealed segment again. If that fails, the old one stays.
+     * Rebuilds the hint file of a sealed segment. On failure, the old file is kept.
      *
-     * @throws CorruptionException if the MANIFEST or the segment does not verify, or there is no such file
-     * @throws io.stave.FormatVersionException if a newer release wrote one of them
+     * @throws CorruptionException if the MANIFEST is corrupt, or the segment is corrupt or missing
+     * @throws io.stave.FormatVersionException if a newer release wrote either file
      * @throws IllegalArgumentException if no sealed segment has this id
-     * @throws IOException if files cannot be read or written
+     * @throws IOException on an I/O error
      */
     public void rebuild(long segmentId) throws IOException {
         Manifest manifest = ManifestFile.read(directory);
@@ -58,7 +55,7 @@ public final class HintRebuild implements Closeable {
                 .filter(ListedSegment::isSealed)
                 .orElseThrow(() -> new IllegalArgumentException("segment " + segmentId + " is not sealed"));
         try {
-            // Verifies the segment first, because the hint records the digest of the MANIFEST.
+            // Verify the segment first, because the hint file will carry the digest from the MANIFEST.
             RepairInspection.check(directory, segment);
         } catch (NoSuchFileException e) {
             throw new CorruptionException(

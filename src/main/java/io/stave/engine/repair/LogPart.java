@@ -4,11 +4,11 @@ import io.stave.engine.format.manifest.ListedSegment;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An unsealed segment, and how much of it belongs to the log.
+ * An unsealed segment and the extent of the log within it.
  *
- * @param segment the segment as the MANIFEST lists it
- * @param end where the log ends; what lies behind was never known to be durable, and an open would cut it off;
- *     {@link Salvage#WHOLE} if that is not known
- * @param reason what is wrong in the synced part, in words; null if nothing is
+ * @param segment its MANIFEST entry
+ * @param end where the log ends, or {@link Salvage#WHOLE_FILE} if unknown. Later bytes were never known to be durable,
+ *     and an open would truncate them
+ * @param reason a description of any damage in the synced part, or null
  */
 record LogPart(ListedSegment segment, long end, @Nullable String reason) {}

@@ -18,24 +18,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out how much of each unsealed segment belongs to the log, damaged or not (I4). Reads only.
+ * Determines how much of each unsealed segment belongs to the log, tolerating corruption (I4). Read-only.
  *
- * <p>Everything that is synced does, with gaps where it is damaged: all segments before the last one with a sync
- * marker, and that one up to the offset in the marker. Behind that the log goes as far as an open would follow it,
- * batch by batch to the first tear. What lies behind a tear is dropped, later segments included.
+ * <p>All synced data belongs to the log, with gaps where it is corrupt. That covers every segment before the last one
+ * with a sync marker, and that one up to the marker's offset. From there, the log extends as far as recovery would
+ * follow it: batch by batch, up to the first torn write. Everything after that is dropped, including later segments.
  */
 final class LogParts {
 
-    static final String GONE = "there is no such file";
+    static final String MISSING_FILE = "there is no such file";
 
     private final StoreDirectory directory;
     private final Manifest manifest;
     private final List<ListedSegment> unsealed;
-    private final List<Look> looks = new ArrayList<>();
+    private final List<SegmentInfo> infos = new ArrayList<>();
     private final List<LogPart> parts = new ArrayList<>();
     private final SegmentScanner scanner = new SegmentScanner();
 
-    // State of the walk behind the synced part.
+    // State of the scan past the synced part.
     private boolean torn;
     private long lastSequence;
 
@@ -46,28 +46,28 @@ final class LogParts {
     }
 
     /**
-     * What a segment tells about itself.
+     * The metadata read from one segment.
      *
-     * @param header null if it does not verify
-     * @param predecessorLength the length in its link; 0 if there is none
-     * @param synced the largest offset that is known to be synced, or 0
-     * @param reason what is wrong with file or header; null if nothing is
+     * @param header null if it is corrupt
+     * @param predecessorLength the length in its link record, or 0
+     * @param synced the highest offset known to be synced, or 0
+     * @param reason what is wrong with the file or header, or null
      */
-    private record Look(
+    private record SegmentInfo(
             @Nullable SegmentHeader header,
             long predecessorLength,
             long synced,
             @Nullable String reason) {}
 
-    /** Returns the parts of the unsealed segments, which come by id. */
+    /** Returns the log extent of each unsealed segment. The segments must be in id order. */
     static List<LogPart> of(StoreDirectory directory, Manifest manifest, List<ListedSegment> unsealed)
             throws IOException {
         LogParts log = new LogParts(directory, manifest, unsealed);
         for (ListedSegment segment : unsealed) {
-            log.looks.add(log.look(segment));
+            log.infos.add(log.inspect(segment));
         }
         int last = unsealed.size() - 1;
-        while (last >= 0 && log.looks.get(last).synced == 0) {
+        while (last >= 0 && log.infos.get(last).synced == 0) {
             last--;
         }
         for (int i = 0; i < unsealed.size(); i++) {
@@ -77,10 +77,10 @@ final class LogParts {
     }
 
     /**
-     * Looks for sync markers before it reads any record: while somebody writes, everything that they vouch for is there
-     * by then.
+     * Searches for sync markers before reading any record, so that with a concurrent writer, everything they cover has
+     * already been written.
      */
-    private Look look(ListedSegment segment) throws IOException {
+    private SegmentInfo inspect(ListedSegment segment) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
             SegmentHeader header = null;
             String reason = null;
@@ -92,39 +92,39 @@ final class LogParts {
             long synced = SyncMarkerSearch.furthest(
                     file, segment.storeId(), segment.id(), SegmentHeader.LENGTH, file.length());
             long predecessorLength = SegmentLink.predecessorLength(file, orListed(header, segment));
-            return new Look(header, predecessorLength, Math.max(segment.length(), synced), reason);
+            return new SegmentInfo(header, predecessorLength, Math.max(segment.length(), synced), reason);
         } catch (NoSuchFileException e) {
-            return new Look(null, 0, segment.length(), GONE);
+            return new SegmentInfo(null, 0, segment.length(), MISSING_FILE);
         }
     }
 
-    /** Replaces a damaged header by what the MANIFEST knows of it. */
+    /** Substitutes the MANIFEST's information for a corrupt header. */
     private static SegmentHeader orListed(@Nullable SegmentHeader header, ListedSegment segment) {
         return header == null ? new SegmentHeader(segment.storeId(), segment.id(), segment.minSequence(), 0) : header;
     }
 
     /**
-     * Returns the end of segment {@code i} as the next one names it; 0 if none does. A segment without a header may
-     * follow the one before it.
+     * Returns the end of segment {@code i} according to its successor's link, or 0. A segment with a corrupt header is
+     * assumed to follow the one before it.
      */
-    private long namedEnd(int i) {
+    private long linkedEnd(int i) {
         long end = 0;
-        for (int later = i + 1; later < looks.size(); later++) {
-            SegmentHeader next = looks.get(later).header;
+        for (int later = i + 1; later < infos.size(); later++) {
+            SegmentHeader next = infos.get(later).header;
             if (next == null
                     ? later == i + 1
                     : next.predecessorId() == unsealed.get(i).id()) {
-                end = Math.max(end, looks.get(later).predecessorLength);
+                end = Math.max(end, infos.get(later).predecessorLength);
             }
         }
         return end;
     }
 
-    /** For a segment before one with a sync marker, which was forced to its end. */
+    /** Handles a segment that is fully synced because a later one has a sync marker. */
     private LogPart synced(int i) throws IOException {
         ListedSegment segment = unsealed.get(i);
-        Look look = looks.get(i);
-        long end = namedEnd(i);
+        SegmentInfo look = infos.get(i);
+        long end = linkedEnd(i);
         String reason = look.reason;
         if (reason == null) {
             try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
@@ -132,23 +132,23 @@ final class LogParts {
                 boolean whole = end == 0 ? scan.clean() : scan.end() >= end;
                 reason = whole ? null : damage(scan);
             } catch (NoSuchFileException e) {
-                reason = GONE;
+                reason = MISSING_FILE;
             }
         }
-        return new LogPart(segment, end == 0 ? Salvage.WHOLE : end, reason);
+        return new LogPart(segment, end == 0 ? Salvage.WHOLE_FILE : end, reason);
     }
 
-    private ScanResult scan(ReadableFile file, ListedSegment segment, Look look) throws IOException {
+    private ScanResult scan(ReadableFile file, ListedSegment segment, SegmentInfo look) throws IOException {
         return scanner.scan(file, orListed(look.header, segment), file.length(), true, record -> {});
     }
 
-    /** For a segment after the last sync marker: the log ends there at the first tear. */
+    /** Handles a segment at or after the last sync marker, where the log ends at the first torn write. */
     private LogPart tail(int i, boolean unsynced) throws IOException {
         ListedSegment segment = unsealed.get(i);
-        Look look = looks.get(i);
+        SegmentInfo look = infos.get(i);
         long from = unsynced ? SegmentHeader.LENGTH : look.synced;
-        long wanted = namedEnd(i);
-        // With neither header nor link nobody says whether the one before was whole.
+        long wanted = linkedEnd(i);
+        // With neither a header nor a link, nothing shows that the previous segment was complete.
         torn |= unsynced && i > 0 && look.header == null && look.predecessorLength == 0;
         if (torn) {
             return new LogPart(segment, from, look.reason);
@@ -157,7 +157,7 @@ final class LogParts {
             ScanResult scan = scan(file, segment, look);
             String reason = look.reason == null && scan.end() < from ? damage(scan) : look.reason;
             SegmentHeader header = orListed(look.header, segment);
-            lastSequence = Math.max(header.baseSequence() - 1, greatestBelow(from, segment));
+            lastSequence = Math.max(header.baseSequence() - 1, maxSequenceBefore(from, segment));
             ScanResult rest = scanner.resume(
                     file, header, from, lastSequence, wanted == 0 ? file.length() : wanted, record -> {});
             lastSequence = Math.max(lastSequence, rest.maxSequence());
@@ -165,11 +165,11 @@ final class LogParts {
             return new LogPart(segment, rest.end(), reason);
         } catch (NoSuchFileException e) {
             torn = unsynced || from != wanted;
-            return new LogPart(segment, from, GONE);
+            return new LogPart(segment, from, MISSING_FILE);
         }
     }
 
-    private long greatestBelow(long end, ListedSegment segment) throws IOException {
+    private long maxSequenceBefore(long end, ListedSegment segment) throws IOException {
         long[] greatest = {0};
         new Salvage(directory, manifest, segment, end)
                 .walk(record -> greatest[0] = Math.max(greatest[0], record.sequence()));

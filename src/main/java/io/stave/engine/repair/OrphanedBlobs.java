@@ -18,8 +18,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Finds blobs to which no record refers after a repair. The next open would delete them, but one may be the value of a
- * lost record.
+ * Finds the blobs that no record will reference after a repair. The next open would delete them, but they may hold the
+ * values of lost records.
  */
 final class OrphanedBlobs {
 
@@ -32,7 +32,7 @@ final class OrphanedBlobs {
         this.plan = plan;
     }
 
-    /** Returns the names of their files, without those of uploads that may be resumed. */
+    /** Returns their file names, excluding blobs of resumable uploads. */
     static List<String> find(StoreDirectory directory, RepairPlan plan) throws IOException {
         Set<Long> blobs = new TreeSet<>();
         Set<Long> uploads = new HashSet<>();
@@ -60,7 +60,7 @@ final class OrphanedBlobs {
             Damage damage = damages.get(segment.id());
             RecordVisitor refer = record -> refer(record, SegmentNames.segment(segment.id()));
             if (damage == null) {
-                long end = segment.isSealed() ? segment.length() : Salvage.WHOLE;
+                long end = segment.isSealed() ? segment.length() : Salvage.WHOLE_FILE;
                 new Salvage(directory, plan.manifest(), segment, end).walk(refer);
             } else if (damage.kept() > 0) {
                 new Salvage(directory, plan.manifest(), segment, damage.end()).walk(refer);

@@ -24,26 +24,31 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Repairs a damaged store by giving up what is damaged. Nothing else ever gives up acknowledged data, and this only
- * when it is asked to.
+ * Repairs a store by discarding its corrupt data. This is the only code that ever drops acknowledged writes, and it
+ * runs only on request. The steps are:
  *
- * <p>In this order: copy each damaged segment and its hint to {@code quarantine/}, and the blobs that only lost records
- * may refer to, and force them → write what verifies into new segments and force them → install a MANIFEST that lists
- * these instead → delete the damaged files. A crash before the install leaves the store as it was, a later one leaves
- * it repaired. To run it twice is the same as once (I10).
+ * <ol>
+ *   <li>Copy each damaged segment, its hint file, and any unreferenced blobs to {@code quarantine/}, and sync them.
+ *   <li>Write the valid records to new segments, and sync them.
+ *   <li>Install a MANIFEST that lists the new segments instead.
+ *   <li>Delete the damaged files.
+ * </ol>
  *
- * <p>If a hint lists a lost record, a tombstone with its sequence replaces it, so that no older value of the key comes
- * back (I6). Where no hint lists what is lost, an older value may.
+ * <p>A crash before step 3 leaves the data unchanged, and a later one leaves the store repaired. Repair is idempotent
+ * (I10).
+ *
+ * <p>A lost record that a hint file lists is replaced by a tombstone with the same sequence, so that no older value of
+ * its key resurfaces (I6). Without a hint file, an older value may.
  */
 public final class Repair {
 
-    /** Where damaged files go. */
+    /** The subdirectory that receives damaged files. */
     public static final String QUARANTINE = "quarantine";
 
     private static final int CHUNK = 1 << 20;
 
-    /** How often to check again what seems to be damaged, at most. */
-    private static final int LOOKS = 10;
+    /** The maximum number of inspections used to confirm damage. */
+    private static final int MAX_INSPECTIONS = 10;
 
     private final StoreDirectory directory;
     private final StoreDirectory quarantine;
@@ -56,10 +61,10 @@ public final class Repair {
     }
 
     /**
-     * Plans a repair without a lock, and writes nothing. A writer may delete or extend files meanwhile, so damage is
-     * only what is still there at the next look; if one look finds none, there is none.
+     * Plans a repair without locking or writing anything. A concurrent writer may delete or extend files, so damage is
+     * reported only if the next inspection confirms it. A single clean inspection is conclusive.
      *
-     * @throws io.stave.CorruptionException if the MANIFEST does not verify
+     * @throws io.stave.CorruptionException if the MANIFEST is corrupt
      */
     public static RepairPlan plan(Path store) throws IOException {
         try (StoreDirectory directory = ReadOnlyDirectory.open(store)) {
@@ -73,7 +78,7 @@ public final class Repair {
             RepairPlan seen = RepairInspection.plan(directory);
             RepairPlan plan = seen.isEmpty() ? seen : seen.stillListedBy(ManifestFile.read(directory));
             boolean again = !plan.isEmpty() && plan.reasons().equals(before);
-            if (seen.isEmpty() || again || look == LOOKS) {
+            if (seen.isEmpty() || again || look == MAX_INSPECTIONS) {
                 return plan;
             }
             before = plan.reasons();
@@ -81,11 +86,11 @@ public final class Repair {
     }
 
     /**
-     * Plans and carries out a repair, holding the lock of the store.
+     * Plans and executes a repair under the store lock.
      *
-     * @param announce takes the plan before anything is done
-     * @throws io.stave.StoreLockedException if somebody has the store open
-     * @throws io.stave.CorruptionException if the MANIFEST does not verify
+     * @param announce receives the plan before anything is changed
+     * @throws io.stave.StoreLockedException if the store is open for writing
+     * @throws io.stave.CorruptionException if the MANIFEST is corrupt
      */
     public static RepairPlan run(Path store, Consumer<RepairPlan> announce) throws IOException {
         try (StoreDirectory directory = RealDirectory.open(store);
@@ -107,7 +112,7 @@ public final class Repair {
             copy(HintFile.name(damage.segment().id()));
         }
         for (String blob : OrphanedBlobs.find(directory, plan)) {
-            keep(blob);
+            linkOrCopy(blob);
         }
         quarantine.forceNames();
         Manifest reserved = reserve();
@@ -130,8 +135,8 @@ public final class Repair {
     }
 
     /**
-     * Reserves ids before they are used. Otherwise a crash would leave a segment above the ceiling, which recovery
-     * refuses. Changes may be lost with what is damaged, so nothing is kept any more for those who follow the store.
+     * Reserves segment ids first, since a crash could otherwise leave a segment above the ceiling, which recovery
+     * rejects. Also clears the change feed's retention state, because the repair may lose changes.
      */
     private Manifest reserve() throws IOException {
         Manifest reserved = plan.manifest()
@@ -142,8 +147,8 @@ public final class Repair {
         return reserved;
     }
 
-    /** Links a file that does not change, or copies it. */
-    private void keep(String name) throws IOException {
+    /** Hard-links an immutable file into quarantine, or copies it. */
+    private void linkOrCopy(String name) throws IOException {
         boolean unused = quarantine.delete(name);
         if (!quarantine.link(directory, name)) {
             copy(name);
@@ -163,14 +168,14 @@ public final class Repair {
                 to.force();
             }
         } catch (NoSuchFileException e) {
-            return; // what is missing cannot be kept
+            return; // nothing to preserve
         }
     }
 
-    /** Writes all records that verify into a new segment; returns null if there are none. */
+    /** Writes the valid records to a new segment. Returns null if there are none. */
     private @Nullable ListedSegment rewrite(Damage damage, long id) throws IOException {
         List<Damage.LostRecord> known = damage.records() == null ? List.of() : damage.records();
-        // Left over by an earlier repair that was interrupted.
+        // An interrupted repair may have left this file behind.
         boolean unused = directory.delete(SegmentNames.segment(id));
         if (damage.kept() == 0 && known.isEmpty()) {
             return null;

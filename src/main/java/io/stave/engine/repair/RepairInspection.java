@@ -20,16 +20,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first half of a repair: finds damaged segments. Reads only, and verifies every record.
+ * The read-only first phase of a repair, which verifies every record to find the damaged segments.
  *
- * <p>A sealed segment is repaired by itself. Unsealed ones depend on each other, because each names the one before. If
- * one of them is damaged in its synced part, all of them are rewritten and sealed ({@link LogParts}). A tail torn by a
- * crash is no damage: the next open cuts it off.
+ * <p>Sealed segments are repaired independently. Unsealed ones form a chain, so if the synced part of one is damaged,
+ * all of them are rewritten and sealed ({@link LogParts}). A torn tail is not damage, since the next open truncates it.
  */
 final class RepairInspection {
 
     static final String ADVICE =
-            "Put the file back from a copy, or see what 'stave repair --dry-run' says; and check the disk.";
+            "Restore the file from a backup, or run 'stave repair --dry-run'. Also check the disk.";
 
     private final StoreDirectory directory;
     private final Manifest manifest;
@@ -41,9 +40,9 @@ final class RepairInspection {
     }
 
     /**
-     * Makes a plan.
+     * Builds a repair plan.
      *
-     * @throws CorruptionException if the MANIFEST does not verify, without which it is unknown which files count
+     * @throws CorruptionException if the MANIFEST is corrupt, since the live files are then unknown
      */
     static RepairPlan plan(StoreDirectory directory) throws IOException {
         RepairInspection inspection = new RepairInspection(directory, manifest(directory));
@@ -55,7 +54,7 @@ final class RepairInspection {
         try {
             return ManifestFile.read(directory);
         } catch (NoSuchFileException e) {
-            StoreFiles.refuseOrphans(directory);
+            StoreFiles.checkNoDataFiles(directory);
             throw e;
         }
     }
@@ -75,12 +74,13 @@ final class RepairInspection {
         List<LogPart> parts = LogParts.of(directory, manifest, unsealed);
         if (parts.stream().anyMatch(part -> part.reason() != null)) {
             for (LogPart part : parts) {
-                damages.add(salvage(part.segment(), part.end(), part.reason() == null ? Damage.BESIDE : part.reason()));
+                damages.add(
+                        salvage(part.segment(), part.end(), part.reason() == null ? Damage.COLLATERAL : part.reason()));
             }
         }
     }
 
-    /** Returns what is wrong with a sealed segment, or null. */
+    /** Returns a description of the damage in a sealed segment, or null if it is intact. */
     private @Nullable String reason(ListedSegment segment) throws IOException {
         try {
             check(directory, segment);
@@ -88,15 +88,15 @@ final class RepairInspection {
         } catch (CorruptionException e) {
             return "at offset " + e.offset() + ": expected " + e.expected() + ", found " + e.actual();
         } catch (NoSuchFileException e) {
-            return LogParts.GONE;
+            return LogParts.MISSING_FILE;
         }
     }
 
     /**
-     * Verifies all of a sealed segment.
+     * Verifies an entire sealed segment.
      *
-     * @throws CorruptionException if it is not what the MANIFEST lists
-     * @throws NoSuchFileException if it does not exist
+     * @throws CorruptionException if it does not match its MANIFEST entry
+     * @throws NoSuchFileException if it is missing
      */
     static void check(StoreDirectory directory, ListedSegment segment) throws IOException {
         String name = SegmentNames.segment(segment.id());
@@ -117,7 +117,7 @@ final class RepairInspection {
         }
     }
 
-    /** Finds out what can be kept of a segment. */
+    /** Determines what can be salvaged from a segment. */
     private Damage salvage(ListedSegment segment, long end, String reason) throws IOException {
         String name = SegmentNames.segment(segment.id());
         Salvage salvage = new Salvage(directory, manifest, segment, end);
@@ -133,12 +133,12 @@ final class RepairInspection {
                 end,
                 salvage.kept(),
                 salvage.lost(),
-                salvage.behind(),
+                salvage.tail(),
                 lostRecords(segment, salvage.lost()));
     }
 
     private Damage gone(ListedSegment segment, long known, String name, String reason) {
-        long end = known == Salvage.WHOLE ? segment.length() : known;
+        long end = known == Salvage.WHOLE_FILE ? segment.length() : known;
         return new Damage(
                 segment,
                 name,
@@ -150,7 +150,7 @@ final class RepairInspection {
                 lostRecords(segment, List.of(new Damage.Range(0, Long.MAX_VALUE))));
     }
 
-    /** Returns the records in the lost parts that the hint lists; null if there is no valid hint. */
+    /** Returns the hint file's entries within the lost ranges, or null if there is no valid hint file. */
     private @Nullable List<Damage.LostRecord> lostRecords(ListedSegment segment, List<Damage.Range> lost) {
         List<Damage.LostRecord> records = new ArrayList<>();
         if (lost.isEmpty()) {

@@ -6,10 +6,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What a repair is going to do.
+ * The changes that a repair will make.
  *
  * @param manifest the MANIFEST that it starts from
- * @param damages the segments that it replaces, and what it keeps of them
+ * @param damages the segments to replace, and what is salvaged from each
  */
 public record RepairPlan(Manifest manifest, List<Damage> damages) {
 
@@ -19,8 +19,8 @@ public record RepairPlan(Manifest manifest, List<Damage> damages) {
     }
 
     /**
-     * Returns what of it concerns segments that a later MANIFEST lists as well: what was merged away or sealed
-     * meanwhile was not damaged.
+     * Restricts the plan to segments that a later MANIFEST still lists in the same state. A segment that was merged or
+     * sealed in the meantime only appeared to be damaged.
      */
     RepairPlan stillListedBy(Manifest later) {
         List<Damage> listed = damages.stream()
@@ -28,13 +28,15 @@ public record RepairPlan(Manifest manifest, List<Damage> damages) {
                         .filter(now -> now.isSealed() == damage.segment().isSealed())
                         .isPresent())
                 .toList();
-        boolean unsealed = listed.stream().anyMatch(damage -> !damage.segment().isSealed() && !damage.beside());
+        boolean unsealed = listed.stream().anyMatch(damage -> !damage.segment().isSealed() && !damage.isCollateral());
         return new RepairPlan(
                 manifest,
-                listed.stream().filter(damage -> unsealed || !damage.beside()).toList());
+                listed.stream()
+                        .filter(damage -> unsealed || !damage.isCollateral())
+                        .toList());
     }
 
-    /** What is wrong, by file. */
+    /** The damage descriptions by file name. */
     Map<String, String> reasons() {
         Map<String, String> reasons = new TreeMap<>();
         damages.forEach(damage -> reasons.put(damage.file(), damage.reason()));

@@ -17,11 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads all records of a damaged segment that verify, up to its end, whatever lies between them. Reads only. */
+/** Reads every valid record of a damaged segment, skipping over corrupt ranges. Read-only. */
 final class Salvage {
 
-    /** The end of a segment if it is unknown: everything in the file belongs to it. */
-    static final long WHOLE = Long.MAX_VALUE;
+    /** The end offset to use when the real one is unknown, meaning the whole file. */
+    static final long WHOLE_FILE = Long.MAX_VALUE;
 
     private static final int CHUNK = 64 * 1024;
 
@@ -30,10 +30,10 @@ final class Salvage {
     private final ListedSegment segment;
     private final long end;
     private final List<Damage.Range> lost = new ArrayList<>();
-    private Damage.@Nullable Range behind;
+    private Damage.@Nullable Range tail;
     private long kept;
 
-    /** Walks up to {@code end}, which is where a batch ends. */
+    /** {@code end} must be a batch boundary. */
     Salvage(StoreDirectory directory, Manifest manifest, ListedSegment segment, long end) {
         this.directory = directory;
         this.manifest = manifest;
@@ -41,28 +41,28 @@ final class Salvage {
         this.end = end;
     }
 
-    /** How many records were shown. */
+    /** The number of valid records visited. */
     long kept() {
         return kept;
     }
 
-    /** What lies between them. */
+    /** The corrupt ranges between them. */
     List<Damage.Range> lost() {
         return List.copyOf(lost);
     }
 
-    /** What lies behind the end, up to the last byte that is not zero; null if nothing does. */
-    Damage.@Nullable Range behind() {
-        return behind;
+    /** The range from the end offset to the last nonzero byte, or null if it is empty. */
+    Damage.@Nullable Range tail() {
+        return tail;
     }
 
-    /** Shows each record that verifies, in the order of the file. */
+    /** Visits each valid record in file order. */
     void walk(RecordVisitor visitor) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
             long length = file.length();
             long limit = Math.min(end, length);
-            // The last record may end in zeros, too: so they are looked at, but do not count as lost.
-            long used = end == WHOLE ? lastByte(file, length) : limit;
+            // The last record may itself end in zeros, so trailing zeros are read but not counted as lost.
+            long used = end == WHOLE_FILE ? dataEnd(file, length) : limit;
             SegmentWalk walk = new SegmentWalk();
             long at = SegmentHeader.LENGTH;
             while (at < used) {
@@ -70,23 +70,23 @@ final class Salvage {
                 at = walk(walk, visitor);
                 walk.close();
                 if (at < used) {
-                    long next =
-                            RecordSearch.next(file, segment.storeId(), segment.id(), at + 1, limit, greatest(length));
+                    long next = RecordSearch.next(
+                            file, segment.storeId(), segment.id(), at + 1, limit, maxSequenceField(length));
                     lost.add(new Damage.Range(at, Math.min(next, used)));
                     at = next;
                 }
             }
-            if (end != WHOLE && length < end) {
+            if (end != WHOLE_FILE && length < end) {
                 lost.add(new Damage.Range(Math.max(length, SegmentHeader.LENGTH), end));
             }
             if (!segment.isSealed() && limit < length) {
-                long last = lastByte(file, length);
-                behind = last > limit ? new Damage.Range(limit, last) : null;
+                long last = dataEnd(file, length);
+                tail = last > limit ? new Damage.Range(limit, last) : null;
             }
         }
     }
 
-    /** Shows records up to damage, or the end; returns where that is. */
+    /** Visits records until a corrupt one or the end, and returns that offset. */
     private long walk(SegmentWalk walk, RecordVisitor visitor) throws IOException {
         while (true) {
             RecordCursor record;
@@ -103,13 +103,13 @@ final class Salvage {
         }
     }
 
-    /** No sequence above the ceiling was issued; a sync marker has an offset in its place. */
-    private long greatest(long length) {
+    /** Bounds the sequence field: no sequence exceeds the ceiling, and a sync marker stores an offset there. */
+    private long maxSequenceField(long length) {
         return Math.max(manifest.sequenceCeiling(), length);
     }
 
-    /** The offset behind the last byte that is not zero: the writer extends files ahead of itself. */
-    private static long lastByte(ReadableFile file, long length) throws IOException {
+    /** Returns the offset just past the last nonzero byte, which skips preallocated space. */
+    private static long dataEnd(ReadableFile file, long length) throws IOException {
         ByteBuffer chunk = ByteBuffer.allocate(CHUNK);
         for (long from = (length - 1) / CHUNK * CHUNK; from >= 0; from -= CHUNK) {
             int n = file.read(chunk.clear(), from);

@@ -1,4 +1,4 @@
-/** Repairs of a store that nobody has open: writes hints again, and gives up what is damaged to save the rest. */
+/** Offline repair: rebuilds hint files, and discards corrupt data to salvage the rest of a store. */
 @NullMarked
 package io.stave.engine.repair;
 

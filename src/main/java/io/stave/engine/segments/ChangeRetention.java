@@ -1,8 +1,8 @@
 package io.stave.engine.segments;
 
 import io.stave.engine.common.ExpiryClock;
-import io.stave.engine.format.manifest.KeptChanges;
-import io.stave.engine.format.manifest.KeptChanges.Mark;
+import io.stave.engine.format.manifest.RetentionState;
+import io.stave.engine.format.manifest.RetentionState.Mark;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,25 +10,25 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how long merges keep deletes and expired values for those who follow the changes of the store, and knows
- * since when none is missing. While nobody follows, merges keep nothing for them.
+ * Tombstone retention for the change feed. Decides how long merges keep deletes and expired values, and tracks the
+ * sequence after which no change has been dropped. Nothing is retained while the feed is unused.
  *
- * <p>A record does not say how old it is. So each hour or so the last sequence is noted with the time: what lies below
- * a note of yesterday is older than a day. If the clock is wrong, deletes go too early or too late, and whoever has
- * missed one is told all the same. Thread-safe.
+ * <p>Records have no timestamps, so the latest sequence is sampled with the time about once an hour: everything below
+ * yesterday's sample is more than a day old. A wrong clock drops deletes too early or too late, but consumers that miss
+ * one are still notified. Thread-safe.
  */
 public final class ChangeRetention {
 
-    /** How long they are kept while somebody follows the store, unless the options say otherwise. */
-    static final Duration USUAL = Duration.ofDays(1);
+    /** The default retention while the feed is in use. */
+    static final Duration DEFAULT_RETENTION = Duration.ofDays(1);
 
-    /** This part of that time lies between two notes. */
-    private static final int PARTS = 24;
+    /** The number of samples per retention period. */
+    private static final int SAMPLES_PER_PERIOD = 24;
 
-    private static final long NEVER = KeptChanges.NEVER;
+    private static final long NEVER = RetentionState.NEVER;
 
-    /** A clock that was set back counts after this time. */
-    private static final long BELIEVED_NANOS = TimeUnit.HOURS.toNanos(1);
+    /** A clock that was set back is accepted after this long. */
+    private static final long CLOCK_GRACE_NANOS = TimeUnit.HOURS.toNanos(1);
 
     private final long keepMillis;
     private final boolean always;
@@ -39,21 +39,21 @@ public final class ChangeRetention {
     private long followed = NEVER;
     private boolean noted;
 
-    /** {@link System#nanoTime} when the clock was found to be behind; 0 if it is not. */
+    /** The {@link System#nanoTime} at which the clock was found to have gone back, or 0. */
     private long behindSince;
 
     private List<Mark> marks = new ArrayList<>();
 
     /**
-     * Takes over what the MANIFEST says.
+     * Restores the state recorded in the MANIFEST.
      *
-     * @param chosen how long to keep them even if nobody follows the store; null for the usual time if somebody does
-     * @param lastSequence no larger one was ever used
+     * @param chosen the retention that applies even while the feed is unused, or null for the default
+     * @param lastSequence an upper bound on all sequences used so far
      */
     public ChangeRetention(
-            @Nullable Duration chosen, ExpiryClock clock, @Nullable KeptChanges kept, long lastSequence) {
+            @Nullable Duration chosen, ExpiryClock clock, @Nullable RetentionState kept, long lastSequence) {
         this.always = chosen != null && !chosen.isZero();
-        this.keepMillis = (chosen == null ? USUAL : chosen).toMillis();
+        this.keepMillis = (chosen == null ? DEFAULT_RETENTION : chosen).toMillis();
         this.clock = clock;
         this.from = lastSequence;
         if (kept != null) {
@@ -64,18 +64,19 @@ public final class ChangeRetention {
         }
     }
 
-    /** Behind this sequence no change is missing. To be asked after the segments that are to be read were listed. */
+    /** The sequence after which no change is missing. Call this after listing the segments to be read. */
     public synchronized long from() {
         return from;
     }
 
     /**
-     * Somebody follows the store, and no sequence above {@code last} was used. Returns whether to note that on disk.
+     * Records that the feed is in use, with {@code last} as the highest sequence so far. Returns whether that must be
+     * persisted.
      */
     public synchronized boolean follow(long last) {
         long now = clock.forDropping();
         note(now, last);
-        if (keepMillis == 0 || followed != NEVER && now - followed < keepMillis / PARTS) {
+        if (keepMillis == 0 || followed != NEVER && now - followed < keepMillis / SAMPLES_PER_PERIOD) {
             return false;
         }
         followed = now;
@@ -84,8 +85,8 @@ public final class ChangeRetention {
         return due;
     }
 
-    /** Returns the sequence behind which a merge that begins now must keep all deletes. */
-    public synchronized long keepBehind(long last) {
+    /** Returns the sequence after which a merge starting now must keep all tombstones. */
+    public synchronized long retainAfter(long last) {
         long now = clock.forDropping();
         if (!keeps(now)) {
             return Long.MAX_VALUE;
@@ -100,23 +101,23 @@ public final class ChangeRetention {
         return behind;
     }
 
-    /** A merge is about to drop a delete or an expired value with this sequence, and perhaps older ones. */
+    /** Records that a merge is about to drop deletes or expired values with sequences up to this one. */
     public synchronized void dropping(long sequence) {
         from = Math.max(from, sequence);
     }
 
-    /** What the next MANIFEST is to say. */
-    synchronized KeptChanges kept() {
+    /** Returns the state to record in the next MANIFEST. */
+    synchronized RetentionState kept() {
         return keeps(clock.forDropping())
-                ? new KeptChanges(from, followed, marks)
-                : new KeptChanges(from, NEVER, List.of());
+                ? new RetentionState(from, followed, marks)
+                : new RetentionState(from, NEVER, List.of());
     }
 
     private boolean keeps(long now) {
         return always || keepMillis > 0 && followed != NEVER && now - followed < keepMillis;
     }
 
-    /** Whether the clock was set back, for long enough to believe it; it may only be wrong for a moment. */
+    /** Whether the clock has gone back too recently to be trusted, since it may be wrong only briefly. */
     private boolean isBehind(long now) {
         long latest = marks.isEmpty()
                 ? followed
@@ -128,7 +129,7 @@ public final class ChangeRetention {
         if (behindSince == 0) {
             behindSince = System.nanoTime() | 1;
         }
-        return System.nanoTime() - behindSince < BELIEVED_NANOS;
+        return System.nanoTime() - behindSince < CLOCK_GRACE_NANOS;
     }
 
     private void note(long now, long last) {
@@ -142,7 +143,7 @@ public final class ChangeRetention {
         while (marks.size() > 1 && marks.get(1).time() <= now - keepMillis) {
             marks.remove(0);
         }
-        if (marks.isEmpty() || marks.get(marks.size() - 1).time() <= now - keepMillis / PARTS) {
+        if (marks.isEmpty() || marks.get(marks.size() - 1).time() <= now - keepMillis / SAMPLES_PER_PERIOD) {
             marks.add(new Mark(now, last));
         }
     }

@@ -15,9 +15,9 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.CompactFiller;
 import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.KeySlice;
+import io.stave.engine.keydir.KeydirFactory;
 import io.stave.engine.keydir.KeydirFiller;
-import io.stave.engine.keydir.KeydirMaker;
 import io.stave.engine.keydir.RecordFeed;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,48 +28,46 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the hint of a sealed segment: for each key in the segment its newest record there, whatever other segments
- * hold.
+ * Writes the hint of a sealed segment: one entry per key, for its latest record in that segment.
  *
- * <p>Two passes: the first finds the records that a later one of their key replaces, with a table outside the heap; the
- * second writes the others in file order. If all records are known to be of different keys, the second pass is enough.
- * Both go over the entries that were collected when the records were written, or else over the segment, which verifies
- * it.
+ * <p>The first pass finds superseded records using an off-heap table, and the second writes the remaining ones in file
+ * order. The first pass is skipped if the keys are known to be distinct. Both passes read the entries collected when
+ * the segment was written, or else scan and verify the segment.
  */
 public final class HintBuilder {
 
     /**
-     * The most records that the table is sized for: 22 MiB. Beyond that it grows, for a segment may have few keys and
-     * many records of each.
+     * The maximum initial size of the table, in records (22 MiB). It grows on demand beyond that, since a segment may
+     * have many records but few keys.
      */
-    private static final int MOST_EXPECTED = 1 << 19;
+    private static final int MAX_INITIAL_RECORDS = 1 << 19;
 
     private final StoreDirectory directory;
     private final KeyHash hash;
 
-    /** Makes the table if whole keys are to be compared, not fingerprints; null otherwise. */
-    private final @Nullable KeydirMaker<?> byKeys;
+    /** Creates the table if whole keys must be compared; null if fingerprints suffice. */
+    private final @Nullable KeydirFactory<?> byKeys;
 
-    /** Tells keys apart by their fingerprints. */
+    /** Creates a builder that compares keys by fingerprint. */
     public HintBuilder(StoreDirectory directory, KeyHash hash) {
         this.directory = directory;
         this.hash = hash;
         this.byKeys = null;
     }
 
-    /** Tells keys apart as keydirs of this kind do. */
-    public HintBuilder(StoreDirectory directory, KeyHash hash, KeydirMaker<?> keydirs) {
+    /** Creates a builder that compares keys the same way as the given keydir implementation. */
+    public HintBuilder(StoreDirectory directory, KeyHash hash, KeydirFactory<?> keydirs) {
         this.directory = directory;
         this.hash = hash;
         this.byKeys = keydirs.holdsKeys() ? keydirs : null;
     }
 
-    /** Collects the entries of a segment that begins now. */
+    /** Returns a buffer to collect the entries of a new segment. */
     public HintBuffer newBuffer() {
         return new HintBuffer(directory);
     }
 
-    /** Stands for a segment for which nothing was collected, so that it is read. */
+    /** Returns a placeholder buffer with no entries, which causes the segment to be scanned. */
     public HintBuffer emptyBuffer() {
         HintBuffer empty = newBuffer();
         empty.close();
@@ -77,24 +75,24 @@ public final class HintBuilder {
     }
 
     /**
-     * Writes the hint of the segment that {@code sealed} describes, which is read for it.
+     * Scans a segment and writes its hint.
      *
-     * @throws IOException if that fails, for want of memory too
+     * @throws IOException on failure, including lack of memory
      */
     public void build(ListedSegment sealed) throws IOException {
         build(sealed, estimate(sealed).records(), emptyBuffer());
     }
 
-    /** Estimates how many records a segment has, and how long their keys are. */
+    /** Estimates a segment's record count and total key length. */
     public RecordEstimate.Estimate estimate(ListedSegment sealed) throws IOException {
         return new RecordEstimate().of(directory, sealed.storeId(), sealed.id(), sealed.length());
     }
 
     /**
-     * Writes the hint of a segment with about {@code records} records, which are read for it. Ends early when
-     * {@code stop}, asked at each record, says so; returns whether the hint was written.
+     * Scans a segment of about {@code records} records and writes its hint. Polls {@code stop} at each record, and
+     * returns whether the hint was written.
      *
-     * @throws IOException if that fails, for want of memory too
+     * @throws IOException on failure, including lack of memory
      */
     public boolean build(ListedSegment sealed, long records, BooleanSupplier stop) throws IOException {
         return buildOfCopies(sealed, records, emptyBuffer(), false, stop);
@@ -109,16 +107,16 @@ public final class HintBuilder {
         });
     }
 
-    /** Ends the reading of a segment whose hint is not wanted any more. */
+    /** Aborts the scan of a segment whose hint is no longer wanted. */
     private static final class StoppedException extends IOException {
         private static final long serialVersionUID = 1L;
     }
 
     /**
-     * Writes the hint of a segment with {@code records} records, or about so many if {@code buffer} does not have them
-     * all.
+     * Writes the hint of a segment with {@code records} records. The count may be an estimate if {@code buffer} is
+     * incomplete.
      *
-     * @throws IOException if that fails, for want of memory too
+     * @throws IOException on failure, including lack of memory
      */
     public void build(ListedSegment sealed, long records, HintBuffer buffer) throws IOException {
         from(sealed, records, buffer, source -> choose(sealed, records, source));
@@ -131,13 +129,13 @@ public final class HintBuilder {
     }
 
     /**
-     * Writes the hint of a segment of the log with {@code records} records. If {@code buffer} knows of each replaced
-     * record, the first pass is left out.
+     * Writes the hint of a log segment with {@code records} records. Skips the first pass if {@code buffer} already
+     * knows every superseded record.
      *
-     * @throws IOException if that fails, for want of memory too
+     * @throws IOException on failure, including lack of memory
      */
     public void buildOfLog(ListedSegment sealed, long records, HintBuffer buffer) throws IOException {
-        if (!buffer.holdsAll(records) || !buffer.onlyLastingPuts()) {
+        if (!buffer.holdsAll(records) || !buffer.onlyPermanentPuts()) {
             build(sealed, records, buffer);
             return;
         }
@@ -175,7 +173,7 @@ public final class HintBuilder {
         }
     }
 
-    /** Sees a record. */
+    /** Receives one record. */
     private interface Visitor {
         void record(
                 int kind,
@@ -190,17 +188,17 @@ public final class HintBuilder {
                 throws IOException;
     }
 
-    /** Shows all records of a segment in file order, as often as it is asked to. */
+    /** Replays a segment's records in file order, any number of times. */
     private interface Source {
         void show(Visitor visitor) throws IOException;
     }
 
     /** Writes a hint from a source. */
-    private interface Making {
+    private interface HintPass {
         void from(Source source) throws IOException;
     }
 
-    private void from(ListedSegment sealed, long records, HintBuffer buffer, Making making) throws IOException {
+    private void from(ListedSegment sealed, long records, HintBuffer buffer, HintPass making) throws IOException {
         try {
             if (buffer.holdsAll(records)) {
                 making.from(visitor -> show(buffer, visitor));
@@ -229,7 +227,7 @@ public final class HintBuilder {
                 note.keyLength()));
     }
 
-    /** Each record is verified; fails unless the whole segment verifies. */
+    /** Scans the segment, and fails unless every record and the digest verify. */
     private static void show(
             SegmentScanner scanner, ReadableFile file, SegmentHeader header, ListedSegment sealed, Visitor visitor)
             throws IOException {
@@ -252,32 +250,29 @@ public final class HintBuilder {
             throw new IOException(file.name() + ": stopped at offset " + result.end() + ": " + result.reason());
         }
         if (result.digest() != sealed.digest()) {
-            throw new IOException(file.name() + " holds other records than those that were sealed");
+            throw new IOException(file.name() + " does not match the digest recorded when it was sealed");
         }
     }
 
-    /** Returns a small number that belongs to the record at {@code offset} alone. */
+    /** Returns a compact index that is unique to the record at {@code offset}. */
     private static int index(long offset) {
         return (int) (offset / RecordFormat.HEADER_LENGTH);
     }
 
-    /**
-     * Adds the {@link #index} of each record that a later one of its key replaces to {@code superseded}; returns how
-     * many records there are.
-     */
+    /** Adds the {@link #index} of each superseded record to {@code superseded}, and returns the total record count. */
     private long findSuperseded(long expected, Source source, BitSet superseded) throws IOException {
         long[] records = {0};
         KeydirMemory memory = new KeydirMemory(directory, Runnable::run);
         try (KeydirFiller<?> filler = byKeys == null ? new CompactFiller(memory) : byKeys.filler()) {
-            filler.expect(Math.min(expected, MOST_EXPECTED));
+            filler.expect(Math.min(expected, MAX_INITIAL_RECORDS));
             RecordFeed feed = filler.feed(lost -> superseded.set(index(lost.offset)));
             Fingerprint print = new Fingerprint();
-            KeyRange range = new KeyRange();
+            KeySlice range = new KeySlice();
             source.show((kind, flags, sequence, offset, length, expiry, key, keyPosition, keyLength) -> {
                 records[0]++;
                 range.at(key, keyPosition, keyLength);
                 hash.hash(key, keyPosition, keyLength, print);
-                // A tombstone counts like any record here, so it is offered as a put.
+                // Tombstones are treated like any other record here, so offer them as puts.
                 feed.offer(print.high, print.low, range, sequence, false, 0, (int) offset, length, 0);
             });
             feed.flush();

@@ -10,19 +10,19 @@ import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The blobs that live records refer to, by the location of the record. So the blob of a replaced record is known
- * without reading its segment. On the heap, about 120 bytes a blob.
+ * Maps the location of each live blob reference to its blob, so that the blob of an overwritten record can be found
+ * without reading the segment. Takes about 120 bytes of heap per blob.
  *
- * <p>A location is added before the keydir points there, and removed afterwards. So whoever has removed a location from
- * the keydir finds its blob here, even while a merge moves records.
+ * <p>A location is added before the keydir points to it and removed only afterwards. A thread that removes a location
+ * from the keydir therefore always finds its blob here, even while a merge is moving records.
  *
  * <p>Thread-safe.
  */
 public final class LiveBlobs {
 
     // Guarded by this.
-    private final Long2ObjectHashMap<BlobReference> byPlace = new Long2ObjectHashMap<>();
-    /** Blobs that nothing refers to any more, and that are still to be deleted. */
+    private final Long2ObjectHashMap<BlobReference> byLocation = new Long2ObjectHashMap<>();
+    /** Unreferenced blobs awaiting deletion. */
     private List<BlobReference> unreferenced = new ArrayList<>();
 
     private long count;
@@ -37,7 +37,7 @@ public final class LiveBlobs {
 
     /** Called before the keydir points at a record that refers to a blob. */
     public synchronized void add(int handle, int offset, BlobReference blob) {
-        byPlace.put(place(handle, offset), blob);
+        byLocation.put(place(handle, offset), blob);
         count++;
         bytes += blob.length();
         empty = false;
@@ -45,32 +45,32 @@ public final class LiveBlobs {
 
     /** Returns the blob that the record at a location refers to, or null. */
     public synchronized @Nullable BlobReference at(Location location) {
-        return byPlace.get(place(location.segment, location.offset));
+        return byLocation.get(place(location.segment, location.offset));
     }
 
-    /** Called before the keydir points at the copy of a record; returns whether the record refers to a blob. */
+    /** Called before the keydir is repointed to a copy of a record. Returns whether the record refers to a blob. */
     public synchronized boolean addCopy(Location original, int handle, int offset) {
-        BlobReference blob = byPlace.get(place(original.segment, original.offset));
+        BlobReference blob = byLocation.get(place(original.segment, original.offset));
         if (blob == null) {
             return false;
         }
-        byPlace.put(place(handle, offset), blob);
+        byLocation.put(place(handle, offset), blob);
         return true;
     }
 
-    /** Removes a location to which the keydir no longer points, while another one refers to the same blob. */
+    /** Removes a location that the keydir no longer points to, while another still refers to the same blob. */
     public synchronized void remove(int handle, int offset) {
-        byPlace.remove(place(handle, offset));
-        empty = byPlace.isEmpty();
+        byLocation.remove(place(handle, offset));
+        empty = byLocation.isEmpty();
     }
 
     /**
-     * Called when the keydir no longer points at {@code location}, because the key was written, deleted or has expired.
+     * Called when the keydir no longer points to {@code location} because the key was overwritten, deleted or expired.
      *
-     * @param successor the blob that the key refers to now, or null: if it is the same one, it stays
+     * @param successor the key's new blob, or null. If it is the same blob, it is kept
      */
     public synchronized void release(Location location, @Nullable BlobReference successor) {
-        BlobReference blob = byPlace.remove(place(location.segment, location.offset));
+        BlobReference blob = byLocation.remove(place(location.segment, location.offset));
         if (blob != null) {
             count--;
             bytes -= blob.length();
@@ -79,7 +79,7 @@ public final class LiveBlobs {
                 anyUnreferenced = true;
             }
         }
-        empty = byPlace.isEmpty();
+        empty = byLocation.isEmpty();
     }
 
     /** Whether no live record refers to a blob. */
@@ -93,8 +93,8 @@ public final class LiveBlobs {
     }
 
     /**
-     * Returns the blobs that nothing refers to any more, once. The records that replaced the last references must be
-     * forced before these are deleted.
+     * Removes and returns the unreferenced blobs. The records that replaced their last references must be fsynced
+     * before the blobs are deleted.
      */
     public synchronized List<BlobReference> takeUnreferenced() {
         List<BlobReference> taken = unreferenced;
@@ -104,8 +104,8 @@ public final class LiveBlobs {
     }
 
     /**
-     * Returns number and length of the blobs. While a record is being replaced by another one with the same blob, that
-     * counts twice.
+     * Returns the number and total length of the blobs. A blob briefly counts twice while its record is being replaced
+     * by another that refers to it.
      */
     public synchronized Stats.Blobs stats(long pinnedBytes) {
         return new Stats.Blobs(count, bytes, pinnedBytes);
@@ -113,6 +113,6 @@ public final class LiveBlobs {
 
     /** Returns all blobs that live records refer to. */
     public synchronized Collection<BlobReference> list() {
-        return List.copyOf(byPlace.values());
+        return List.copyOf(byLocation.values());
     }
 }

@@ -11,8 +11,8 @@ import org.agrona.collections.Int2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The segments that a location may point into. Readers look into an immutable map, and each change publishes a new one;
- * that is cheap because segments are few and change seldom.
+ * The segments that keydir locations may point into. Copy-on-write: readers use an immutable map, and each change
+ * publishes a new one, which is cheap because segments are few and rarely change.
  */
 public final class LiveSegments {
 
@@ -26,15 +26,15 @@ public final class LiveSegments {
      * An immutable state.
      *
      * @param byHandle every segment that a location may point into
-     * @param all the same segments, by id
-     * @param listed the segments that make up the store, by id. Outputs of a merge are not listed until it has ended,
-     *     and its inputs not any more from then on
-     * @param replaced those inputs, until their last reader has left
+     * @param all the same segments, ordered by id
+     * @param listed the segments that make up the store, ordered by id. When a merge commits, its outputs replace its
+     *     inputs here
+     * @param replaced merge inputs that may still have readers
      */
     private record State(
             Int2ObjectHashMap<Segment> byHandle, List<Segment> all, List<Segment> listed, List<Segment> replaced) {
         static State of(Collection<Segment> all, Collection<Segment> listed, List<Segment> replaced) {
-            // Without the cached iterator of the map, which threads must not share.
+            // Disable the map's cached iterator, which threads must not share.
             Int2ObjectHashMap<Segment> byHandle =
                     new Int2ObjectHashMap<>(2 * all.size() + 8, Hashing.DEFAULT_LOAD_FACTOR, false);
             all.forEach(segment -> byHandle.put(segment.handle(), segment));
@@ -48,15 +48,15 @@ public final class LiveSegments {
         }
     }
 
-    /** Returns the segment of a location, or null if it was retired and its last reader has left. */
+    /** Returns the segment with this handle, or null if it was retired and its last reader has finished. */
     @Nullable
     public Segment get(int handle) {
         return state.byHandle.get(handle);
     }
 
     /**
-     * Returns the segment of this handle unless a merge has replaced it. Then its mapping stays at least until the
-     * calling reader leaves the epoch.
+     * Returns the segment with this handle, or null if a merge has replaced it. A returned segment stays mapped at
+     * least until the caller leaves the reader epoch.
      */
     @Nullable
     public Segment unreplaced(int handle) {
@@ -70,12 +70,12 @@ public final class LiveSegments {
         state = State.of(with(state.all, segment), with(state.listed, segment), state.replaced);
     }
 
-    /** Adds the output of a merge, so that locations may point into it. It is not listed before {@link #swap}. */
+    /** Adds a merge output so that locations can point into it. It is not listed until {@link #swap}. */
     public synchronized void join(Segment copy) {
         state = State.of(with(state.all, copy), state.listed, state.replaced);
     }
 
-    /** Lists the outputs of a merge in place of its inputs. The inputs stay for their readers until {@link #remove}. */
+    /** Lists a merge's outputs in place of its inputs. The inputs remain readable until {@link #remove}. */
     public synchronized void swap(Collection<Segment> inputs, Collection<Segment> outputs) {
         List<Segment> listed = new ArrayList<>(state.listed);
         listed.removeAll(inputs);
@@ -85,7 +85,7 @@ public final class LiveSegments {
         state = State.of(state.all, listed, replaced);
     }
 
-    /** Removes a segment that no reader can reach any more. */
+    /** Removes a segment that no reader can reach. */
     public synchronized void remove(Segment segment) {
         state = State.of(without(state.all, segment), without(state.listed, segment), without(state.replaced, segment));
     }
@@ -102,7 +102,7 @@ public final class LiveSegments {
         return fewer;
     }
 
-    /** Called when the keydir no longer points at {@code location}. */
+    /** Updates the live byte count when the keydir no longer points to {@code location}. */
     public void removeLive(Location location) {
         Segment segment = get(location.segment);
         if (segment != null) {
@@ -110,7 +110,7 @@ public final class LiveSegments {
         }
     }
 
-    /** The same, if the record there has expired. */
+    /** Like {@link #removeLive}, for a record that has expired. */
     public void expired(Location location) {
         Segment segment = get(location.segment);
         if (segment != null) {
@@ -118,12 +118,12 @@ public final class LiveSegments {
         }
     }
 
-    /** The segments that make up the store, by id. */
+    /** The segments that make up the store, ordered by id. */
     public List<Segment> list() {
         return state.listed;
     }
 
-    /** All segments by id, including those that were replaced but still have readers. */
+    /** All segments ordered by id, including replaced ones that still have readers. */
     public List<Segment> all() {
         return state.all;
     }

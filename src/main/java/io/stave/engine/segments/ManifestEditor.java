@@ -20,17 +20,20 @@ import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
 /**
- * The MANIFEST of an open store. Each change is installed before it counts.
+ * Applies changes to the MANIFEST of an open store. A change takes effect only after it is durably installed.
  *
- * <p>Ceilings (I3): no sequence or id above its ceiling was ever used, and after a crash the next process starts above
- * them. So a stale file is never taken for a newer segment, and a version never stands for two values.
+ * <p>The MANIFEST holds ceilings for sequences and file ids (I3). Nothing above a ceiling has ever been used, and after
+ * a crash the next process starts above it. A stale file is therefore never mistaken for a newer segment, and a version
+ * never identifies two values.
  */
 public final class ManifestEditor {
 
     /** Sequences reserved at a time. */
     public static final long SEQUENCE_BLOCK = 1L << 24;
 
-    /** More are reserved when so few sequences are left, which is still many more than a group can use. */
+    /**
+     * Another block is reserved when only this many sequences remain, which is still far more than one group can use.
+     */
     static final long SEQUENCE_MARGIN = 1L << 22;
 
     /** Segment ids reserved at a time. */
@@ -50,14 +53,14 @@ public final class ManifestEditor {
     private volatile long sequenceCeiling;
     private volatile History history;
 
-    /** Whether the epoch of this opening covers sequences that a crash has skipped, and is not installed yet. */
+    /** Whether the current epoch covers sequences skipped by a crash and has not been persisted yet. */
     private volatile boolean epochPending;
 
     /**
-     * Takes over an installed MANIFEST; new ids begin at {@code nextSegmentId}.
+     * Starts from an installed MANIFEST, allocating new ids from {@code nextSegmentId}.
      *
-     * @param makeRoom called when the disk has no space for a MANIFEST; returns whether to try again
-     * @param retention says what each MANIFEST is to note for those who follow the store
+     * @param makeRoom called when there is no disk space for a MANIFEST; returns whether to retry
+     * @param retention supplies the change feed state to record in each MANIFEST
      */
     public ManifestEditor(
             StoreDirectory directory,
@@ -78,9 +81,10 @@ public final class ManifestEditor {
     }
 
     /**
-     * Begins the epoch of this opening. The next MANIFEST records it, and one is installed before the first write.
+     * Starts a new epoch for this open. The next MANIFEST records it, and one is always installed before the first
+     * write.
      *
-     * @param lastSequence no higher one was used before
+     * @param lastSequence an upper bound on all sequences used so far
      */
     public synchronized void beginEpoch(long id, long lastSequence) {
         history = history.extendedTo(manifest.lastSealedSequence()).opened(id, lastSequence);
@@ -88,12 +92,12 @@ public final class ManifestEditor {
         epochPending = history.lastEpochIsUsed();
     }
 
-    /** Which opening of the store wrote which sequences. */
+    /** The history of epochs: which open of the store wrote which sequences. */
     public History history() {
         return history;
     }
 
-    /** Whether a resume token issued now would not survive a crash, unless {@link #noteFollowed} is called. */
+    /** Whether {@link #noteFollowed} must be called for a resume token issued now to survive a crash. */
     public boolean epochPending() {
         return epochPending;
     }
@@ -103,38 +107,36 @@ public final class ManifestEditor {
         return storeId;
     }
 
-    /** How long merges keep deletes for those who follow the store. */
+    /** The tombstone retention for the change feed. */
     public ChangeRetention retention() {
         return retention;
     }
 
-    /** Has the MANIFEST say that somebody follows the store, unless that is being closed. */
+    /** Records in the MANIFEST that the change feed is in use, unless the store is closing. */
     public synchronized void noteFollowed() {
         if (!closing) {
             edit(Manifest::next);
         }
     }
 
-    /**
-     * Those who follow the store may not know yet that it is being closed. What they want noted is ignored from now on.
-     */
+    /** Makes {@link #noteFollowed} a no-op, since cursors may not have noticed yet that the store is closing. */
     public synchronized void ignoreFollowers() {
         closing = true;
     }
 
-    /** What the MANIFEST says. */
+    /** The current MANIFEST. */
     public synchronized Manifest manifest() {
         return manifest;
     }
 
-    /** No sequence above this one may be used. */
+    /** The highest sequence that may be used. */
     public long sequenceCeiling() {
         return sequenceCeiling;
     }
 
     /**
-     * Keeps the ceiling above the sequences in use (I3), of which {@code sequence} is the largest. A full disk is
-     * ignored until half of the margin is used up.
+     * Keeps the ceiling above {@code sequence}, the highest one in use (I3). A full disk is tolerated until half of the
+     * margin is used up.
      */
     public void reserveUpTo(long sequence) {
         long left = sequenceCeiling - sequence;
@@ -149,12 +151,12 @@ public final class ManifestEditor {
         }
     }
 
-    /** Reserves another block of sequences. Failed writes may have carried {@code sequence} beyond the ceiling. */
+    /** Reserves another block of sequences. Failed writes may have pushed {@code sequence} past the ceiling. */
     void raiseSequenceCeiling(long sequence) {
         edit(m -> m.withSequenceCeiling(Math.max(m.sequenceCeiling(), sequence) + SEQUENCE_BLOCK));
     }
 
-    /** Returns an id that was never used, for a segment or a blob. */
+    /** Allocates a fresh id for a segment or a blob. */
     public synchronized long newFileId() {
         if (nextSegmentId > manifest.segmentIdCeiling()) {
             edit(m -> m.withSegmentIdCeiling(nextSegmentId + SEGMENT_ID_BLOCK - 1));
@@ -162,26 +164,26 @@ public final class ManifestEditor {
         return nextSegmentId++;
     }
 
-    /** Lists a new active segment, whose file and name are forced. */
+    /** Lists a new active segment, whose file and directory entry must already be fsynced. */
     public void addActive(long id, long minSequence) {
         edit(m -> m.with(ListedSegment.active(storeId, id, minSequence)));
     }
 
-    /** Lists a forced segment as sealed, in place of its active entry. */
+    /** Replaces an fsynced segment's active entry with a sealed one. */
     public void seal(ListedSegment sealed) {
         edit(m -> m.with(sealed));
     }
 
-    /** Removes a segment without records. */
+    /** Removes an empty segment. */
     public void remove(long id) {
         edit(m -> replace(m, Set.of(id), List.of()));
     }
 
     /**
-     * Lists the outputs of a merge in place of its inputs: the commit point (I7).
+     * Replaces a merge's inputs with its outputs. This is the commit point of the merge (I7).
      *
-     * @param forced how far each unsealed segment is forced. Newer records of dropped ones may lie there without a sync
-     *     marker, so readers in other processes need this to know that they may read so far
+     * @param forced the synced length of each unsealed segment. The records that supersede dropped ones may not be
+     *     covered by a sync marker yet, so readers in other processes need this to know how far they may read
      */
     public void merged(Collection<Long> inputs, List<ListedSegment> outputs, Map<Long, Long> forced) {
         edit(m -> replace(m.withForced(forced), inputs, outputs));
@@ -214,7 +216,7 @@ public final class ManifestEditor {
         } catch (IOException e) {
             throw failed(e);
         } catch (RuntimeException | Error e) {
-            // There was no memory, perhaps. Either MANIFEST may be in place.
+            // Possibly out of memory. Either MANIFEST may now be installed.
             throw health.stop(e);
         }
         manifest = next;

@@ -4,9 +4,7 @@ import io.stave.engine.common.StoreLog;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 
-/**
- * Deletes files that are not needed any more. If one cannot be deleted, that is logged and the next open tries again.
- */
+/** Deletes obsolete files. A failure is logged, and the next open retries. */
 public final class ObsoleteFiles {
 
     private final StoreDirectory directory;
@@ -17,15 +15,15 @@ public final class ObsoleteFiles {
         this.log = new StoreLog(directory.path());
     }
 
-    /** Returns whether the file is gone. */
+    /** Deletes a file and returns whether it is gone. */
     public boolean delete(String name) {
         try {
             boolean unused = directory.delete(name);
             return true;
         } catch (IOException | OutOfMemoryError e) {
             log.warn(
-                    name + " is not needed and could not be deleted: " + e
-                            + ". The next open tries again; see to the disk.",
+                    name + " is obsolete but could not be deleted: " + e
+                            + ". The next open will retry; check the disk.",
                     e);
             return false;
         }

@@ -3,45 +3,45 @@ package io.stave.engine.segments;
 import io.stave.engine.keydir.Location;
 
 /**
- * Changes that become visible together, however many they are (I5). Readers look here before they look into the keydir,
- * while the changes are written there one by one. Immutable once readers see it.
+ * An immutable set of changes that become visible atomically (I5). Readers consult it before the keydir while the
+ * changes are applied to the keydir one by one.
  *
  * <pre>
  *   writer                                     reader
  *   overlay = all changes                      o = overlay
- *   for each change: keydir                    if o has the key: that is the answer
- *   overlay = none                             else: keydir
+ *   for each change: update keydir             if o has the key: return that
+ *   overlay = none                             else: look up keydir
  * </pre>
  *
- * <p><b>All changes become visible at one moment</b>, when the overlay is set. Before that, neither overlay nor keydir
- * shows any of them. After it, both together show all: a key that the keydir does not have yet is in the overlay, and
- * when the overlay is removed, the keydir has them all.
+ * <p><b>The batch takes effect when the overlay is installed.</b> Before that, neither the overlay nor the keydir
+ * contains any of its changes. Afterwards they jointly contain all: a key that is not in the keydir yet is in the
+ * overlay, which is removed only once the keydir is complete.
  *
- * <p><b>A read during this time</b> takes effect at one moment too.
+ * <p><b>Concurrent reads are linearizable.</b>
  *
  * <ul>
- *   <li>If it finds its key in the overlay, it takes effect there. Nothing newer is hidden, because nothing is
- *       published before this overlay is removed.
- *   <li>If it looked for the overlay before that was set, and into the keydir afterwards, it finds either the state
- *       before the batch, or a change that is in the keydir already. Both were true at some moment during the read.
- *   <li>A later read, by the same thread or by one that knows of the first, finds the overlay or the complete keydir.
- *       So whoever has seen one of the changes sees all of them.
+ *   <li>A read that finds its key in the overlay takes effect at that point. It cannot miss anything newer, because
+ *       nothing else is published until the overlay is removed.
+ *   <li>A read that checked for the overlay before it was installed finds either the old value or an already applied
+ *       change in the keydir. Each was current at some point during the read.
+ *   <li>A later read, on the same thread or one that synchronizes with it, finds either the overlay or the complete
+ *       keydir. A reader that has seen one change therefore sees them all.
  * </ul>
  *
- * <p><b>Readers never wait</b> (I11): they look into one more table, which never changes.
+ * <p><b>Readers never block</b> (I11): they only probe one more immutable table.
  */
 public interface Overlay {
 
     /** The result of {@link #find}. */
-    enum Answer {
-        /** The key is not among the changes: ask the keydir. */
+    enum Result {
+        /** The overlay has no change for the key; consult the keydir. */
         UNKNOWN,
-        /** The key is absent. */
+        /** The key was deleted. */
         ABSENT,
-        /** The key is there. */
+        /** The key was put. */
         PRESENT
     }
 
-    /** Looks up a key; {@code into} is filled only if it is there. */
-    Answer find(long high, int low, Location into);
+    /** Looks up a key, filling {@code into} only if it is present. */
+    Result find(long high, int low, Location into);
 }

@@ -6,30 +6,29 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Tells when no reader can still use what was retired: a mapping, a table of the keydir, the file of a segment (I9,
- * I11).
+ * Epoch-based reclamation: determines when no reader can still be using a retired mapping, keydir table or segment file
+ * (I9, I11).
  *
- * <p>Readers are counted in one of two generations. New readers enter the generation of the current epoch, while the
- * other one drains.
+ * <p>Readers are counted in one of two generations. New readers join the current epoch's generation while the other one
+ * drains.
  *
  * <pre>
  *   reader                              reclaimer
  *   e = epoch                           if generation(epoch - 1) is empty:
- *   generation(e)++                         free all that was retired before this epoch
+ *   generation(e)++                         free everything retired before this epoch
  *   if (epoch != e) back out, retry         epoch = epoch + 1, if anything is left
  *   … read …
  *   generation(e)--
  * </pre>
  *
- * A reader that has passed its check was counted before the epoch moved on, so the end of its generation is noticed
- * only after it has left. What was retired at epoch e could not be reached any more then, so only readers of
- * generations up to e can use it. Freeing needs the end of one generation and never a moment without readers, so it
- * comes however busy the store is. To enter or leave costs one atomic add on a cache line that few threads share;
- * readers never wait.
+ * <p>A reader that passes its check was counted before the epoch advanced, so its generation cannot appear drained
+ * until it has left. A resource retired in epoch e was already unreachable then, so only readers of generations up to e
+ * can be using it. Freeing waits for one generation to drain, never for a moment with no readers, so it makes progress
+ * under any load. Entering and leaving each cost one atomic add on a striped counter, and readers never block.
  */
 public final class ReaderEpoch {
 
-    /** Longs from one counter to the next: two cache lines, because processors fetch adjacent ones in pairs. */
+    /** Longs between counters: two cache lines, because processors prefetch adjacent lines in pairs. */
     private static final int STRIDE = 16;
 
     private final int stripes = Integer.highestOneBit(4 * Runtime.getRuntime().availableProcessors());
@@ -41,7 +40,7 @@ public final class ReaderEpoch {
 
     private record Retired(long epoch, Runnable free) {}
 
-    /** Begins a read; the result must be given to {@link #exit}. */
+    /** Starts a read. The result must be passed to {@link #exit}. */
     public int enter() {
         int stripe = (int) Thread.currentThread().getId() & (stripes - 1);
         for (; ; ) {
@@ -60,14 +59,14 @@ public final class ReaderEpoch {
         readers.getAndDecrement(slot);
     }
 
-    /** Has {@code free} run by a later {@link #reclaim}, when all present readers have left. */
+    /** Schedules {@code free} to be run by a later {@link #reclaim}, once all current readers have left. */
     synchronized void retire(Runnable free) {
         retired.add(new Retired(epoch, free));
     }
 
     /**
-     * Frees on the calling thread what no reader can use any more; returns how many things still wait. Exceptions are
-     * thrown when all have been freed.
+     * Frees, on the calling thread, everything that no reader can still use, and returns the number of resources still
+     * pending. Exceptions are rethrown after all have been freed.
      */
     int reclaim() {
         List<Runnable> free = new ArrayList<>();
@@ -106,7 +105,7 @@ public final class ReaderEpoch {
         }
     }
 
-    /** Called when all present readers have entered in this epoch. */
+    /** Requires that all current readers entered in this epoch. */
     private void takeOlderThanEpoch(List<Runnable> free) {
         while (!retired.isEmpty() && retired.getFirst().epoch < epoch) {
             free.add(retired.removeFirst().free);

@@ -17,7 +17,7 @@ public final class SegmentTally {
         segment.addTombstone(tombstoneBytes.get());
 
         if (holdsExpiries) {
-            segment.expires(earliestExpiry.get());
+            segment.registerExpiry(earliestExpiry.get());
         }
     }
 

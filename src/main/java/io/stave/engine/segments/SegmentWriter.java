@@ -15,10 +15,10 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Writes a whole segment for a merge or a repair, from copies of verified records. They keep their sequences and get
- * new checksums, which depend on the place.
+ * Writes a complete segment from verified records, for a merge or a repair. The copies keep their sequences but get new
+ * checksums, which depend on their location.
  *
- * <p>No MANIFEST lists the file yet, so a failure changes nothing. Not thread-safe.
+ * <p>The MANIFEST does not list the file yet, so a failure has no effect on the store. Not thread-safe.
  */
 public final class SegmentWriter implements Closeable {
 
@@ -34,7 +34,7 @@ public final class SegmentWriter implements Closeable {
     private long minSequence = Long.MAX_VALUE;
     private long maxSequence;
 
-    /** Writes to the file, with whatever has to be done before and after; {@code WritableFile::write} just writes. */
+    /** A hook around each file write. {@code WritableFile::write} is the plain implementation. */
     @FunctionalInterface
     public interface Output {
         /** Writes the bytes from position to limit. */
@@ -53,28 +53,28 @@ public final class SegmentWriter implements Closeable {
     /**
      * Creates the file.
      *
-     * @param expected how long it is likely to get, to allocate no more memory for the buffer than is needed
+     * @param expected its expected length, to avoid allocating an oversized buffer
      */
     public static SegmentWriter create(StoreDirectory directory, StoreId storeId, long id, long expected, Output output)
             throws IOException {
-        // First: there may be no memory for it.
+        // Allocate before creating the file, in case memory runs out.
         int bytes = (int) Math.max(SegmentHeader.LENGTH, Math.min(BUFFER, expected));
         ByteBuffer buffer = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
         buffer.put(new SegmentHeader(storeId, id, 0, 0).encode());
         return new SegmentWriter(storeId, id, directory.create(SegmentNames.segment(id)), buffer, output);
     }
 
-    /** The bytes so far, which is also the offset of the next record. */
+    /** The length so far, which is also the offset of the next record. */
     public long length() {
         return written + buffer.position();
     }
 
-    /** Whether there is no record yet. */
+    /** Whether no record has been appended. */
     public boolean isEmpty() {
         return maxSequence == 0;
     }
 
-    /** Appends a copy of a record. It stands alone in the new segment, whatever batch it came in (I5). */
+    /** Appends a copy of a record, clearing its batch flag so that it stands alone (I5). */
     public void append(RecordCursor record) throws IOException {
         int length = record.length();
         int at = reserve(length);
@@ -92,7 +92,7 @@ public final class SegmentWriter implements Closeable {
         add(at, length, sequence);
     }
 
-    /** Makes space for a record; returns where it goes in the buffer. */
+    /** Makes room for a record and returns its position in the buffer. */
     private int reserve(int length) throws IOException {
         if (buffer.remaining() < length) {
             flush(length);
@@ -107,7 +107,7 @@ public final class SegmentWriter implements Closeable {
         maxSequence = Math.max(maxSequence, sequence);
     }
 
-    /** Writes the buffer to the file, and makes space for a record of {@code next} bytes. */
+    /** Writes out the buffer and ensures room for a record of {@code next} bytes. */
     private void flush(int next) throws IOException {
         buffer.flip();
         int bytes = buffer.limit();
@@ -119,7 +119,7 @@ public final class SegmentWriter implements Closeable {
         buffer.clear();
     }
 
-    /** Writes what is left and forces the file; returns how the MANIFEST is to list it. */
+    /** Flushes and fsyncs the file, and returns its MANIFEST entry. */
     public ListedSegment finish() throws IOException {
         flush(0);
         file.force();

@@ -7,12 +7,12 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
 import java.io.IOException;
 
-/** Tells which names in a store directory belong to files that may be deleted if nothing lists them. */
+/** Classifies the file names in a store directory, to decide which unlisted files may be deleted. */
 public final class StoreFiles {
 
     /**
-     * An empty file that marks a checkpoint. With a MANIFEST it is a complete one that nobody has opened for writing,
-     * which deletes this file. Without a MANIFEST it is an unfinished one, which may be deleted.
+     * An empty marker file that identifies a checkpoint. With a MANIFEST, the checkpoint is complete and has never been
+     * opened for writing, which deletes the marker. Without one, it is unfinished and may be deleted.
      */
     public static final String CHECKPOINT = "CHECKPOINT";
 
@@ -22,38 +22,38 @@ public final class StoreFiles {
     private StoreFiles() {}
 
     /**
-     * Checks a directory without a MANIFEST. If it has segments, a store has lost its MANIFEST, and a new store would
-     * hide its data.
+     * Checks that a directory without a MANIFEST holds no data files. If it does, a store has lost its MANIFEST, and
+     * creating a new one would hide the data.
      *
-     * @throws CorruptionException if there are any
+     * @throws CorruptionException if there are data files
      */
-    public static void refuseOrphans(StoreDirectory directory) throws IOException {
+    public static void checkNoDataFiles(StoreDirectory directory) throws IOException {
         for (String name : directory.list()) {
             if (isData(name) || BlobNames.parseBlob(name).isPresent()) {
                 throw new CorruptionException(
                         ManifestFile.NAME,
                         0,
-                        "a manifest, for the directory holds " + name,
+                        "a manifest, because the directory holds " + name,
                         "no file",
                         "Restore MANIFEST from a backup, or open another directory for a new store.");
             }
         }
     }
 
-    /** Whether the name is that of a blob or of an upload, which no MANIFEST lists. */
+    /** Whether this is the name of a blob or an upload, which the MANIFEST never lists. */
     public static boolean isBlob(String name) {
         return BlobNames.parseBlob(name).isPresent()
                 || BlobNames.parseUpload(name).isPresent();
     }
 
-    /** Whether the name is that of a segment or a hint. */
+    /** Whether this is the name of a segment or a hint. */
     static boolean isData(String name) {
         return SegmentNames.parse(name).isPresent() || name.matches("[0-9a-f]{16}\\.hint");
     }
 
     /**
-     * Whether only a store uses this name, for a file that may be deleted if no MANIFEST lists it. That includes
-     * temporary files, and not blobs.
+     * Whether this is the name of a store file that may be deleted if the MANIFEST does not list it. Includes temporary
+     * files but not blobs.
      */
     public static boolean isOurs(String name) {
         return isData(name)

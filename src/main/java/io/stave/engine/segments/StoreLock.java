@@ -26,11 +26,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The exclusive lock of a store: a process lock on the file {@code LOCK}, and {@code OWNER}, which says who holds it.
+ * The exclusive lock on a store: an OS file lock on {@code LOCK}, plus an {@code OWNER} file that identifies the
+ * holder.
  *
- * <p>The lock decides; {@code OWNER} only names the holder to others, and a stale or unreadable one does no harm. There
- * is one exception: while the process that wrote {@code OWNER} is running it has the store, even if {@code LOCK} is
- * free. Then somebody has deleted that file, or closed it in that process.
+ * <p>The file lock is authoritative. {@code OWNER} is informational, so a stale or unreadable one is harmless. The
+ * exception is that the store counts as held while the process named in {@code OWNER} is running, even if {@code LOCK}
+ * is free: that happens if the file was deleted, or was closed elsewhere in that process.
  */
 public final class StoreLock implements Closeable {
 
@@ -38,26 +39,24 @@ public final class StoreLock implements Closeable {
     private static final String OWNER = "OWNER";
     private static final int MAX_OWNER_LENGTH = 4096;
 
-    /** Replaces the first bytes of {@code OWNER}, so that it names no process. */
-    private static final String NOBODY = "gone";
+    /** Overwrites the start of {@code OWNER} so that it no longer names a process. */
+    private static final String NO_OWNER = "gone";
 
-    /**
-     * The generation of the MANIFEST that the holder has found. It installs another one before it writes to the log.
-     */
-    private static final String FOUND = "generation";
+    /** The MANIFEST generation that the holder found at open. It installs a newer one before writing to the log. */
+    private static final String GENERATION = "generation";
 
-    /** How often to try, a millisecond apart, where another process may be just between two steps. */
+    /** Attempts, one millisecond apart, to ride out a transient state of another process. */
     private static final int ATTEMPTS = 10;
 
-    /** The same for a reader that must not show less than it did before. */
-    private static final int PATIENT_ATTEMPTS = 200;
+    /** Attempts for a reader that must not go back to an older state. */
+    private static final int READER_ATTEMPTS = 200;
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final StoreDirectory directory;
     private final Closeable lock;
 
-    /** {@code OWNER}, open as long as the store is; null if there was no space for it. */
+    /** {@code OWNER}, kept open while the store is; null if there was no space for it. */
     private @Nullable WritableFile owner;
 
     private StoreLock(StoreDirectory directory, Closeable lock) {
@@ -66,19 +65,19 @@ public final class StoreLock implements Closeable {
     }
 
     /**
-     * Takes the lock.
+     * Acquires the lock.
      *
-     * @throws StoreLockedException if another process, or somebody in this one, has it
+     * @throws StoreLockedException if this or another process already holds it
      */
     public static StoreLock acquire(StoreDirectory directory) throws IOException {
         Properties owner = readOwner(directory);
         if (isHeldByAnotherLivingProcess(directory, owner)) {
             throw refused(directory, owner);
         }
-        String self = self(directory); // before the lock, because readers wait until it is written
+        String self = self(directory); // before locking, because readers wait until it is written
         Closeable lock = directory.tryLock(LOCK);
         for (int attempt = 1; lock == null && attempt < ATTEMPTS; attempt++) {
-            // A reader may hold it for a moment, to find out whether it is free.
+            // A reader may hold the lock briefly to test whether it is free.
             LockSupport.parkNanos(PAUSE_NANOS);
             lock = directory.tryLock(LOCK);
         }
@@ -97,15 +96,15 @@ public final class StoreLock implements Closeable {
     }
 
     /**
-     * Whether the process named in {@code OWNER} still runs. A copy of the directory has a copy of that file, which
-     * means nothing.
+     * Whether the process named in {@code OWNER} is still running. An {@code OWNER} that was copied along with the
+     * directory is ignored.
      */
     private static boolean isHeldByAnotherLivingProcess(StoreDirectory directory, Properties owner) {
         Long pid = pid(owner.getProperty("pid"));
         String started = owner.getProperty("started");
         return pid != null
                 && started != null
-                && pid != ProcessHandle.current().pid() // within a process the lock itself is reliable
+                && pid != ProcessHandle.current().pid() // within one process the lock itself is reliable
                 && owner.getProperty("directory", "").equals(directory.identity())
                 && started.equals(ProcessStart.of(pid));
     }
@@ -126,29 +125,29 @@ public final class StoreLock implements Closeable {
             owner = created;
             created.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), 0);
         } catch (NoSpaceException e) {
-            // A full disk must not keep the store from being opened and emptied.
+            // A full disk must not prevent opening the store to empty it.
             new StoreLog(directory.path()).debug("no room for " + OWNER, e);
         }
     }
 
     private String found() throws IOException {
         try {
-            return FOUND + "=" + ManifestFile.generation(directory) + "\n";
+            return GENERATION + "=" + ManifestFile.generation(directory) + "\n";
         } catch (NoSuchFileException | CorruptionException | FormatVersionException e) {
             return ""; // a new store, or one that cannot be opened
         }
     }
 
     /**
-     * Whether the writer that installed {@code manifest} is gone, so that nobody appends to the segments listed there.
-     * Either nobody holds the lock, or a successor that is still recovering.
+     * Whether the writer that installed {@code manifest} is gone, so that its segments are no longer appended to. This
+     * is the case if the lock is free or is held by a successor that is still recovering.
      *
-     * @param patient whether to wait a few milliseconds for a successor that has just got the lock to say so
-     * @throws NoSuchFileException if another MANIFEST has taken its place meanwhile
+     * @param patient whether to wait briefly for a successor that has just acquired the lock to identify itself
+     * @throws NoSuchFileException if the MANIFEST has been replaced in the meantime
      */
     public static boolean isAbandoned(StoreDirectory directory, Manifest manifest, boolean patient) throws IOException {
         String before = "";
-        for (int attempt = 0; attempt < PATIENT_ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < READER_ATTEMPTS; attempt++) {
             Properties owner = readOwner(directory);
             if (!directory.isLocked(LOCK) && !isHeldByAnotherLivingProcess(directory, owner)) {
                 if (ManifestFile.isCurrent(directory, manifest)) {
@@ -156,21 +155,21 @@ public final class StoreLock implements Closeable {
                 }
                 throw new NoSuchFileException(ManifestFile.NAME, null, "it was replaced");
             }
-            if (String.valueOf(manifest.generation()).equals(owner.getProperty(FOUND))) {
+            if (String.valueOf(manifest.generation()).equals(owner.getProperty(GENERATION))) {
                 return true;
             }
             String now = owner.toString();
             if (!patient || (now.equals(before) && !owner.isEmpty() && !isOfEndedProcess(owner))) {
                 return false;
             }
-            // A new holder may not have written its OWNER yet; on a busy machine that can take a while.
+            // A new holder may not have written OWNER yet, which can take a while on a busy machine.
             before = now;
             LockSupport.parkNanos(PAUSE_NANOS);
         }
         return false;
     }
 
-    /** Whether the process has ended, or runs in another container and cannot be seen. */
+    /** Whether the process has exited, or is invisible because it runs in another container. */
     private static boolean isOfEndedProcess(Properties owner) {
         Long pid = pid(owner.getProperty("pid"));
         String started = owner.getProperty("started");
@@ -198,7 +197,7 @@ public final class StoreLock implements Closeable {
                 }
             });
         } catch (IOException e) {
-            // Without it, the exception says that the holder is unknown.
+            // The exception will then report the holder as unknown.
             return owner;
         }
         return owner;
@@ -228,11 +227,11 @@ public final class StoreLock implements Closeable {
             try {
                 directory.delete(OWNER);
             } catch (LockLostException e) {
-                // The name may belong to another holder's file now. This file must not name a process any more.
+                // The name may now belong to another holder's file. Invalidate ours instead of deleting it.
                 if (mine != null) {
-                    mine.write(ByteBuffer.wrap(NOBODY.getBytes(StandardCharsets.UTF_8)), 0);
+                    mine.write(ByteBuffer.wrap(NO_OWNER.getBytes(StandardCharsets.UTF_8)), 0);
                 }
-                new StoreLog(directory.path()).debug("left " + OWNER, e);
+                new StoreLog(directory.path()).debug("did not delete " + OWNER, e);
             }
         }
     }

@@ -4,10 +4,10 @@ import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
 
 /**
- * A segment that another process appends to, and how far a reader knows it. Guarded by whoever refreshes.
+ * A reader's progress through a segment that another process is appending to. Confined to the refreshing thread.
  *
  * <pre>
- *   header | shown: synced, and in the keydir | walked: whole records, not synced yet | being written | zeros
+ *   header | shown: synced and in the keydir | walked: complete records, not yet synced | being written | zeros
  * </pre>
  */
 public final class UnsealedSegment {
@@ -19,7 +19,7 @@ public final class UnsealedSegment {
     private long walked;
     private long lastWalked;
 
-    /** A segment of which nothing is shown yet. */
+    /** Starts with no records visible. */
     public UnsealedSegment(SegmentHeader header) {
         this.header = header;
         this.lastShown = Math.max(0, header.baseSequence() - 1);
@@ -34,17 +34,17 @@ public final class UnsealedSegment {
         return header;
     }
 
-    /** Records below this offset are shown. */
+    /** The offset below which records are visible. */
     public long shown() {
         return shown;
     }
 
-    /** The sequence of the last record shown; less than the header's base if there is none. */
+    /** The sequence of the last visible record, or less than the header's base sequence if there is none. */
     public long lastShown() {
         return lastShown;
     }
 
-    /** Records below {@code end} are shown from now on. */
+    /** Makes the records below {@code end} visible. */
     public void show(long end, long lastSequence) {
         shown = end;
         lastShown = lastSequence;
@@ -53,17 +53,17 @@ public final class UnsealedSegment {
         }
     }
 
-    /** The largest offset that a sync marker in the segment vouches for, or 0. It stays true for ever. */
+    /** The highest offset certified by a sync marker in this segment, or 0. Never decreases. */
     public long synced() {
         return synced;
     }
 
-    /** A sync marker for this offset was found. */
+    /** Records a sync marker for this offset. */
     public void markSynced(long offset) {
         synced = Math.max(synced, offset);
     }
 
-    /** Where to look for more sync markers. */
+    /** The offset at which to continue scanning for sync markers. */
     public long walked() {
         return walked;
     }
@@ -73,13 +73,15 @@ public final class UnsealedSegment {
         return lastWalked;
     }
 
-    /** Continues from the end of a walk that began at {@link #walked()}. */
+    /** Advances past a scan that started at {@link #walked()}. */
     public void walkedOn(ScanResult result) {
         walked = result.end();
         lastWalked = Math.max(lastWalked, result.maxSequence());
     }
 
-    /** Forgets what is not synced: a failed append may have been undone, and other records be there now. */
+    /**
+     * Discards progress beyond the visible records, since a failed append may have been rolled back and overwritten.
+     */
     public void walkAgain() {
         walked = shown;
         lastWalked = lastShown;

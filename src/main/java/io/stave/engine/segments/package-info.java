@@ -1,6 +1,6 @@
 /**
- * What is live: the segments and what the MANIFEST says of them, who still reads them, and when what was replaced is
- * freed.
+ * The live state of a store: its segments and blobs, the MANIFEST that lists them, and the reclamation of replaced
+ * files once their readers are done.
  */
 @NullMarked
 package io.stave.engine.segments;

@@ -1,15 +1,18 @@
 package io.stave.engine.snapshot;
 
 /**
- * Runs tasks while nothing is being published: what those who need a point in time of the store see of the write path.
+ * Runs tasks while no write is being published. This is how snapshots capture a consistent point in time from the write
+ * path.
  */
 public interface Barrier {
     /**
-     * Runs {@code task} in the leader, between two groups: everything acknowledged is published, and nothing is being
-     * published. Writers wait meanwhile, so it must be brief. Returns when it has run.
+     * Runs {@code task} on the write leader between two groups, when every acknowledged write is published and none is
+     * in progress. Writers are blocked meanwhile, so it must be brief. Returns after it has run.
      */
     void atBarrier(Runnable task);
 
-    /** Runs {@code task} while no thread leads or can begin to. For a store that has stopped, where groups fail. */
+    /**
+     * Runs {@code task} while there is no leader and none can start. Used once the store has stopped and groups fail.
+     */
     void atRest(Runnable task);
 }

@@ -11,8 +11,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that a cursor has come to, read from the segment or known from its hint. The same object stands for each
- * record in turn.
+ * The record at a cursor's position, read from the segment or from its hint. One instance is reused for all records.
  */
 final class Candidate {
 
@@ -21,10 +20,10 @@ final class Candidate {
     private int keyPosition;
     private int keyLength;
 
-    /** Where in its segment it begins. */
+    /** The record's offset in its segment. */
     int offset;
 
-    /** The bytes of the whole record. */
+    /** The length of the whole record. */
     int length;
 
     long sequence;
@@ -58,8 +57,8 @@ final class Candidate {
     }
 
     /**
-     * Whether a snapshot at this point could see the record as a value, if it were the newest one of its key. None of
-     * the records that cursors come to is newer than the point.
+     * Whether the snapshot would return this record if it were the latest of its key. Cursors never reach records newer
+     * than the snapshot.
      */
     boolean visible(SnapshotPoint point, byte[] prefix) {
         return !tombstone && (expiry == RecordFormat.NO_EXPIRY || expiry > point.time()) && hasPrefix(prefix);
@@ -81,7 +80,7 @@ final class Candidate {
         return visibility.isLive(segment, offset, sequence, buffer, keyPosition, keyLength);
     }
 
-    /** The offset behind the record. */
+    /** The offset just past the record. */
     long end() {
         return (long) offset + length;
     }
@@ -93,7 +92,7 @@ final class Candidate {
         return key;
     }
 
-    /** Returns copies of key and value. Not for a record known from the hint alone. */
+    /** Returns a copy of the key and value. Not available for a record read from a hint. */
     Entry entry(BlobFiles blobs) {
         RecordCursor whole = record;
         if (whole == null) {
@@ -101,7 +100,7 @@ final class Candidate {
         }
         byte[] value = whole.value();
         if (whole.kind() == RecordFormat.BLOB) {
-            value = blobs.whole(blobs.open(value));
+            value = blobs.readAll(blobs.open(value));
         }
         return new Entry(key(), value, sequence, ExpiryClock.instant(expiry));
     }

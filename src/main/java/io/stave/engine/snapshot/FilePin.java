@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Keeps the files of all segments that make up the store now, whatever merges replace, until it is closed. Unlike a
- * snapshot it does not remember which records were live.
+ * Pins the files of the store's current segments, so that merges cannot delete them until it is closed. Unlike a
+ * snapshot, it does not track which records were live.
  */
 public final class FilePin implements AutoCloseable {
 
@@ -22,12 +22,12 @@ public final class FilePin implements AutoCloseable {
         this.version = version;
     }
 
-    /** The segments with records, by id. */
+    /** The non-empty segments, ordered by id. */
     public List<Segment> segments() {
         return segments;
     }
 
-    /** The largest sequence that was published then. */
+    /** The highest published sequence when the pin was taken. */
     public long version() {
         return version;
     }
@@ -36,7 +36,7 @@ public final class FilePin implements AutoCloseable {
         return held.contains(segment);
     }
 
-    /** Releases the files. Closing twice does nothing. */
+    /** Releases the files. Idempotent. */
     @Override
     public void close() {
         snapshots.ended(this);

@@ -24,21 +24,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of an open snapshot. It refers neither to the {@link SnapshotHandle} of its user nor to the user's cursors,
- * so that the garbage collector can tell when those are forgotten.
+ * The state of an open snapshot. It holds no reference to the user's {@link SnapshotHandle} or cursors, so that the
+ * garbage collector can detect when those are leaked.
  *
- * <p>Which record of a key was live when the snapshot was opened follows from the present keydir, and from what writers
- * note in the {@link SnapshotUndoLog} before they change it:
+ * <p>Whether a record was live when the snapshot was opened is derived from the current keydir and the
+ * {@link SnapshotUndoLog}, which writers update before they change the keydir:
  *
  * <pre>
- *   writer                                          reader, for the record r at place p
- *   present = keydir(key)                           k = keydir(key); k = p: live
- *   undo(key) = present, if it was live then        u = undo(key); there is one: live if and only if it names r
- *   keydir(key) = new place                         k in a segment made by a merge since: live if and only if k is a copy of r
- *                                                   else garbage
+ *   writer                                     reader, for record r at location p
+ *   old = keydir(key)                          k = keydir(key); if k = p: live
+ *   undo(key) = old, if live in the snapshot   u = undo(key); if present: live iff u identifies r
+ *   keydir(key) = new location                 if k is in a later merge output: live iff k is a copy of r
+ *                                              otherwise: dead
  * </pre>
  *
- * The reader looks into the keydir first: if it finds a change there, the undo log already has what was there before.
+ * <p>The reader checks the keydir first. If it sees a change there, the undo log already has the previous location.
  */
 final class OpenSnapshot {
 
@@ -53,7 +53,7 @@ final class OpenSnapshot {
     private final Map<Segment, ReadableFile> segmentFiles = new ConcurrentHashMap<>();
     private final SortedKeys keys;
 
-    /** Creates the exception that says why the snapshot has ended; null while it is open. Written under this. */
+    /** Creates the exception that explains why the snapshot ended; null while it is open. Written under this. */
     private volatile @Nullable Supplier<StaveException> ended;
 
     // Guarded by this.
@@ -78,12 +78,12 @@ final class OpenSnapshot {
         return undoLog;
     }
 
-    /** {@link System#nanoTime} when it was opened. */
+    /** The {@link System#nanoTime} at which the snapshot was opened. */
     long openedNanos() {
         return openedNanos;
     }
 
-    /** Throws if it has ended. */
+    /** Throws if the snapshot has ended. */
     void ensureOpen() {
         Supplier<StaveException> why = ended;
         if (why != null) {
@@ -94,8 +94,8 @@ final class OpenSnapshot {
     // ---- writers
 
     /**
-     * Notes the location of a key that is about to change, if its record was live when the snapshot was opened. Called
-     * inside the reader epoch. A failure ends this snapshot and does not reach the writer.
+     * Records the location of a key that is about to change, if that record is live in the snapshot. Called inside the
+     * reader epoch. A failure ends the snapshot and does not affect the writer.
      */
     void remember(long high, int low, Location present, LiveSegments segments) {
         try {
@@ -103,7 +103,7 @@ final class OpenSnapshot {
             if (extent == null) {
                 rememberCopy(high, low, present, segments);
             } else if (present.offset < extent.length()) {
-                undoLog.notePlace(high, low, present.segment, present.offset);
+                undoLog.recordLocation(high, low, present.segment, present.offset);
             }
         } catch (SnapshotUndoLog.LimitException e) {
             long count = undoLog.count();
@@ -113,14 +113,14 @@ final class OpenSnapshot {
         } catch (RuntimeException | OutOfMemoryError e) {
             end(() -> new StoreIOException(
                     "The snapshot of version " + point.sequence()
-                            + " has ended: there is no memory to note an overwritten key",
+                            + " is no longer valid: there is no memory to track an overwritten key",
                     new IOException(e)));
         }
     }
 
     /**
-     * Notes the record by its sequence, for it lies in a segment that is newer than the snapshot. If the record is
-     * older than the snapshot, a merge has copied it there.
+     * Handles a record in a segment newer than the snapshot. If the record itself is older, a merge has copied it
+     * there, and it is identified by its sequence.
      */
     private void rememberCopy(long high, int low, Location present, LiveSegments segments) {
         Segment segment = segments.get(present.segment);
@@ -130,7 +130,7 @@ final class OpenSnapshot {
         loadIfCold(segment, present.offset, present.length);
         long sequence = READER.get().sequence(segment, present.offset, present.length);
         if (sequence <= point.sequence()) {
-            undoLog.noteSequence(high, low, sequence);
+            undoLog.recordSequence(high, low, sequence);
         }
     }
 
@@ -141,7 +141,7 @@ final class OpenSnapshot {
 
     // ---- cursors
 
-    /** Takes charge of a file that a cursor has opened, to close it when the snapshot ends. */
+    /** Takes ownership of a cursor's file, to close it when the snapshot ends. */
     void opened(Closeable file) {
         synchronized (this) {
             if (ended == null) {
@@ -153,7 +153,7 @@ final class OpenSnapshot {
         ensureOpen();
     }
 
-    /** Closes a file that was {@link #opened}. */
+    /** Closes a file registered with {@link #opened}. */
     void close(Closeable file) {
         synchronized (this) {
             files.remove(file);
@@ -161,23 +161,23 @@ final class OpenSnapshot {
         try {
             file.close();
         } catch (IOException e) {
-            // It was only read.
+            // Harmless, since the file was only read.
             snapshots.log().debug("closing a file of a snapshot", e);
         }
     }
 
-    /** The keys of the snapshot in order; they are sorted when needed. */
+    /** The snapshot's keys in order, sorted on demand. */
     SortedKeys keys() {
         return keys;
     }
 
     /** Returns a segment of this snapshot. */
     Segment segment(int handle) {
-        return Objects.requireNonNull(point.extent(handle), "no part of this snapshot")
+        return Objects.requireNonNull(point.extent(handle), "segment is not part of this snapshot")
                 .segment();
     }
 
-    /** Returns the file of such a segment, which stays open as long as the snapshot. */
+    /** Returns a segment's file, which stays open as long as the snapshot. */
     ReadableFile file(Segment segment) {
         return segmentFiles.computeIfAbsent(
                 segment,
@@ -188,21 +188,21 @@ final class OpenSnapshot {
                 }));
     }
 
-    /** Returns a walk that a closed cursor has left, or a new one. */
+    /** Returns a recycled scanner, or a new one. */
     SegmentWalk takeWalk() {
         SegmentWalk spare = spareWalk.getAndSet(null);
         return spare == null ? new SegmentWalk() : spare;
     }
 
-    /** Keeps a walk and its memory for the next cursor. */
+    /** Recycles a scanner and its buffer for the next cursor. */
     void giveWalk(SegmentWalk walk) {
         walk.close();
         spareWalk.set(walk);
     }
 
-    // ---- its end
+    // ---- closing
 
-    /** Ends the snapshot and frees what it has; returns false if it had ended before. Any thread. */
+    /** Ends the snapshot and frees its resources. Returns false if it had already ended. Thread-safe. */
     boolean end(Supplier<StaveException> why) {
         Set<Closeable> open;
         synchronized (this) {

@@ -16,8 +16,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Iterates over the records of one segment that a snapshot may see, in file order. Reads the segment, or its hint if
- * that is enough.
+ * Iterates in file order over the records of one segment that a snapshot may see, reading the hint instead of the
+ * segment where possible.
  */
 abstract class SegmentIterator {
 
@@ -31,15 +31,14 @@ abstract class SegmentIterator {
     }
 
     /**
-     * Goes to the next record; false if there is none.
+     * Advances to the next record, or returns false at the end.
      *
-     * @throws io.stave.CorruptionException if a record does not verify; calling again throws again
-     * @throws BadHintException if the hint cannot be used from here on
+     * @throws io.stave.CorruptionException if a record fails verification; repeated calls throw again
+     * @throws BadHintException if the rest of the hint is unusable
      * @throws IOException if the file cannot be read
      */
     abstract boolean next(Candidate into) throws IOException, BadHintException;
 
-    /** Closes the file. */
     void close() {
         snapshot.close(file);
     }
@@ -52,10 +51,10 @@ abstract class SegmentIterator {
     }
 
     /**
-     * Iterates over the newest record of each key in the segment, from {@code from} on, as its hint lists them; or over
-     * all records, if keys are so long that this reads less.
+     * Iterates from {@code from} over the latest record of each key, as listed in the hint. Reads the records instead
+     * if keys are so long that this is cheaper.
      *
-     * @throws BadHintException if there is no hint, or an older record of a key may be the one that counts
+     * @throws BadHintException if there is no hint, or an older record of a key may be the visible one
      */
     static SegmentIterator newest(
             OpenSnapshot snapshot, StoreDirectory directory, SnapshotPoint.Extent extent, long from)
@@ -69,8 +68,8 @@ abstract class SegmentIterator {
     }
 
     /**
-     * Whether a snapshot can see only the newest record of each key in the segment, and the hint lists all of those.
-     * While a hint is still to be written, an older one may lack keys.
+     * Whether the snapshot can see only the latest record of each key in the segment, and the hint lists all of them.
+     * While a hint is pending, an older hint file may be incomplete.
      */
     static boolean onlyNewestCount(SnapshotPoint point, Segment segment) {
         return segment.state() == Segment.State.SEALED
@@ -78,10 +77,8 @@ abstract class SegmentIterator {
                 && segment.hintBytes() == 0;
     }
 
-    /**
-     * Returns the offset of the first record behind {@code offset} that the hint knows of, or the end of the extent.
-     */
-    static long recordBehind(StoreDirectory directory, SnapshotPoint.Extent extent, long offset) {
+    /** Returns the offset of the first hinted record after {@code offset}, or the end of the extent. */
+    static long recordAfter(StoreDirectory directory, SnapshotPoint.Extent extent, long offset) {
         if (extent.segment().state() == Segment.State.SEALED) {
             try (HintReader hint = hint(directory, extent.segment())) {
                 HintCursor entry = hint.walk(offset + 1).next();
@@ -89,7 +86,7 @@ abstract class SegmentIterator {
                     return entry.offset();
                 }
             } catch (BadHintException e) {
-                new StoreLog(directory.path()).debug("no hint tells what lies behind the damage", e);
+                new StoreLog(directory.path()).debug("no hint to locate the record after the damage", e);
             }
         }
         return extent.length();

@@ -17,12 +17,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks over the segments of a snapshot, each from front to back, and shows the records that were live when the
- * snapshot was opened. Reads through files and not through mappings, so that data which is read once does not push hot
- * data out of memory.
+ * Scans a snapshot's segments sequentially and returns the records that were live when it was opened. It reads through
+ * file channels instead of mappings, so that a one-off scan does not evict hot data.
  *
- * <p>Refers to the handle of the snapshot, so that the handle is not taken for forgotten while only the cursor is in
- * use.
+ * <p>Holds a reference to the snapshot's handle, so that the handle is not reported as leaked while only the cursor is
+ * in use.
  */
 final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
 
@@ -36,33 +35,33 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
     private final VisibilityCheck visibility;
     private final Candidate candidate = new Candidate();
 
-    /** The extent that is being read; the number of extents when all are done. */
+    /** The index of the current extent, or the number of extents at the end. */
     private int index;
 
-    /** Where to go on in that extent. */
+    /** The offset at which to continue in that extent. */
     private long offset = SegmentHeader.LENGTH;
 
     private @Nullable SegmentIterator candidates;
 
-    /** Whether the hint of this extent has turned out to be unusable. */
-    private boolean hintRefused;
+    /** Whether this extent's hint has proved unusable. */
+    private boolean hintUnusable;
 
-    /** The next result, and its offset, if {@link #hasNext} has looked for it. */
+    /** The next result and its offset, once {@link #hasNext} has found it. */
     private @Nullable T found;
 
     private long foundAt;
 
-    /** Whether the last call has met damage, and where the next record begins behind it, or 0 if that is not known. */
+    /** Whether the last call encountered damage, and the offset of the next record after it, or 0 if unknown. */
     private boolean damaged;
 
-    private long behindDamage;
+    private long afterDamage;
     private boolean closed;
 
     /**
-     * Begins a walk.
+     * Starts a scan.
      *
-     * @param hintIsEnough whether the result can be made of what the hint knows
-     * @param shape makes the result of a record
+     * @param hintIsEnough whether results can be built from hint entries alone
+     * @param shape converts a record to a result
      */
     SnapshotCursor(
             SnapshotHandle handle,
@@ -92,7 +91,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
                 || index == extents.size()
                 || from.offset() < SegmentHeader.LENGTH
                 || from.offset() > extents.get(index).length()) {
-            throw new IllegalArgumentException("the position " + from + " is not one in the snapshot of version "
+            throw new IllegalArgumentException("the position " + from + " does not belong to the snapshot of version "
                     + snapshot.point().sequence());
         }
         offset = from.offset();
@@ -112,7 +111,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
     public T next() {
         T next = hasNext() ? found : null;
         if (next == null) {
-            throw new NoSuchElementException("the snapshot holds no more");
+            throw new NoSuchElementException("no more elements in the snapshot");
         }
         found = null;
         return next;
@@ -136,12 +135,12 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
     public long skipDamage() {
         ensureOpen();
         if (!damaged) {
-            throw new IllegalStateException("there is no damage to be skipped: the last call has met none");
+            throw new IllegalStateException("no damage to skip: the previous call did not encounter any");
         }
         long from = offset;
-        offset = behindDamage != 0
-                ? behindDamage
-                : SegmentIterator.recordBehind(snapshots.directory(), extents.get(index), from);
+        offset = afterDamage != 0
+                ? afterDamage
+                : SegmentIterator.recordAfter(snapshots.directory(), extents.get(index), from);
         damaged = false;
         closeCandidates();
         return offset - from;
@@ -162,7 +161,7 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
         }
     }
 
-    /** Looks for the next result; false if there is none. */
+    /** Finds the next result, or returns false at the end. */
     private boolean advance() {
         damaged = false;
         try {
@@ -172,8 +171,8 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
                     closeCandidates();
                     index++;
                     offset = SegmentHeader.LENGTH;
-                    hintRefused = false;
-                } else if (isShown(extent)) {
+                    hintUnusable = false;
+                } else if (isIncluded(extent)) {
                     found = shape.apply(candidate);
                     foundAt = candidate.offset;
                     offset = candidate.end();
@@ -185,14 +184,14 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
             return false;
         } catch (CorruptionException e) {
             snapshot.ensureOpen();
-            offset = behindDamage == 0 ? e.offset() : offset;
+            offset = afterDamage == 0 ? e.offset() : offset;
             damaged = true;
             throw snapshots.corruption(e);
         } catch (ValueTooLargeException | StoreIOException | FormatVersionException e) {
             // The blob of one value cannot be read.
             snapshot.ensureOpen();
             damaged = true;
-            behindDamage = candidate.end();
+            afterDamage = candidate.end();
             throw e;
         } catch (IOException e) {
             // The snapshot may have been closed meanwhile.
@@ -203,15 +202,15 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
                     e);
         } finally {
             if (found == null) {
-                // The next call reads the same place again.
+                // The next call retries at the same position.
                 closeCandidates();
             }
         }
     }
 
-    /** Goes to the next record; false at the end of the extent. */
+    /** Advances to the next record, or returns false at the end of the extent. */
     private boolean advance(SnapshotPoint.Extent extent) throws IOException {
-        behindDamage = 0;
+        afterDamage = 0;
         try {
             SegmentIterator from = candidates;
             if (from == null) {
@@ -224,25 +223,25 @@ final class SnapshotCursor<T> implements Snapshot.Cursor<T> {
             offset = candidate.offset;
             return true;
         } catch (BadHintException e) {
-            // Reads the segment instead.
-            snapshots.log().debug("keys are read from a segment", e);
+            // Fall back to reading the segment.
+            snapshots.log().debug("unusable hint; reading keys from the segment", e);
             closeCandidates();
-            hintRefused = true;
+            hintUnusable = true;
             return advance(extent);
         }
     }
 
     private SegmentIterator open(SnapshotPoint.Extent extent) throws IOException, BadHintException {
-        if (hintIsEnough && !hintRefused && SegmentIterator.onlyNewestCount(snapshot.point(), extent.segment())) {
+        if (hintIsEnough && !hintUnusable && SegmentIterator.onlyNewestCount(snapshot.point(), extent.segment())) {
             return SegmentIterator.newest(snapshot, snapshots.directory(), extent, offset);
         }
         return SegmentIterator.records(snapshot, snapshots.directory(), extent, offset);
     }
 
-    /** Whether the candidate is shown. */
-    private boolean isShown(SnapshotPoint.Extent extent) {
-        // If the check finds damage, that is in a copy of this record, so only this record has to be skipped.
-        behindDamage = candidate.end();
+    /** Whether the candidate is part of the result. */
+    private boolean isIncluded(SnapshotPoint.Extent extent) {
+        // Any damage that the check finds is in a copy of this record, so only this record has to be skipped.
+        afterDamage = candidate.end();
         return candidate.visible(snapshot.point(), prefix)
                 && candidate.isLive(visibility, extent.segment().handle());
     }

@@ -14,38 +14,38 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshot object of the user. If it is forgotten without a close, cursors included, it is closed and that is
- * logged.
+ * The {@link Snapshot} that users hold. If it and its cursors become unreachable without being closed, it is closed
+ * automatically and a warning is logged.
  */
 final class SnapshotHandle implements Snapshot {
 
     private final Snapshots snapshots;
     private final OpenSnapshot snapshot;
-    private final Watch watch;
+    private final Cleanup watch;
     private final Cleaner.Cleanable cleanable;
 
     SnapshotHandle(Snapshots snapshots, OpenSnapshot snapshot) {
         this.snapshots = snapshots;
         this.snapshot = snapshot;
-        this.watch = new Watch(snapshot);
-        this.cleanable = Forgotten.CLEANER.register(this, watch);
+        this.watch = new Cleanup(snapshot);
+        this.cleanable = LeakDetector.CLEANER.register(this, watch);
     }
 
     /**
-     * Runs the {@link Watch} of forgotten handles, on a thread of the JDK that starts with the first snapshot. A thread
-     * of our own would keep this class and its class loader alive.
+     * Runs the {@link Cleanup} of leaked handles on a JDK thread that starts with the first snapshot. A thread of our
+     * own would keep this class and its class loader alive.
      */
-    private static final class Forgotten {
+    private static final class LeakDetector {
         static final Cleaner CLEANER = Cleaner.create();
     }
 
-    /** Runs once: at the close, or when the handle was collected without one. Must not refer to the handle. */
-    private static final class Watch implements Runnable {
+    /** Runs once, on close or when the unclosed handle is collected. Must not refer to the handle. */
+    private static final class Cleanup implements Runnable {
         private final OpenSnapshot snapshot;
         private final Throwable opened = new Throwable("it was opened here");
         private volatile boolean closed;
 
-        Watch(OpenSnapshot snapshot) {
+        Cleanup(OpenSnapshot snapshot) {
             this.snapshot = snapshot;
         }
 
@@ -57,7 +57,7 @@ final class SnapshotHandle implements Snapshot {
                         .warn(
                                 "a snapshot of version "
                                         + snapshot.point().sequence()
-                                        + " was never closed. It is freed now; until now it kept memory and disk space. Close it where"
+                                        + " was never closed and held memory and disk space until now. The stack trace shows where"
                                         + " it was opened.",
                                 opened);
             }
@@ -91,7 +91,7 @@ final class SnapshotHandle implements Snapshot {
     @Override
     public @Nullable Entry getEntry(byte[] key) {
         KeyBytes checked = KeyBytes.of(key);
-        byte[] next = Arrays.copyOf(key, checked.length() + 1); // no key lies between the two
+        byte[] next = Arrays.copyOf(key, checked.length() + 1); // the key's immediate successor
         try (Range.Cursor<Entry> found = range(key, next).entries()) {
             return found.hasNext() ? found.next() : null;
         }
@@ -116,7 +116,7 @@ final class SnapshotHandle implements Snapshot {
         return new SnapshotKeys(this, snapshots);
     }
 
-    /** Opens a cursor that shows what {@code shape} makes of a record. */
+    /** Opens a cursor that converts each record with {@code shape}. */
     <T> Cursor<T> cursor(boolean hintIsEnough, Function<Candidate, T> shape, byte[] prefix, Position from) {
         snapshot.ensureOpen();
         return new SnapshotCursor<>(this, snapshots, hintIsEnough, shape, prefix, from);

@@ -20,10 +20,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a snapshot in order. Only the newest record of a key in the snapshot can have been live when it was
- * opened; {@link VisibilityCheck} tells whether it was.
+ * The {@link RangeSource} of a snapshot. Only a key's latest record within the snapshot can have been live when it was
+ * opened, and {@link VisibilityCheck} determines whether it was.
  *
- * <p>Refers to the handle of the snapshot, so that the handle is not taken for forgotten while only a cursor is in use.
+ * <p>Holds a reference to the snapshot's handle, so that the handle is not reported as leaked while only a cursor is in
+ * use.
  */
 final class SnapshotKeys implements RangeSource {
 
@@ -54,7 +55,7 @@ final class SnapshotKeys implements RangeSource {
         } catch (CorruptionException e) {
             throw snapshots.corruption(e);
         } catch (IOException e) {
-            snapshot.ensureOpen(); // perhaps it was closed meanwhile
+            snapshot.ensureOpen(); // it may have been closed concurrently
             throw e;
         } finally {
             Reference.reachabilityFence(handle);
@@ -98,8 +99,7 @@ final class SnapshotKeys implements RangeSource {
     }
 
     /**
-     * Returns an older entry of a key whose newest record was never published, because the store has stopped; null if
-     * there is none.
+     * Returns the previous entry of a key whose latest record was never published because the store stopped, or null.
      */
     private @Nullable Entry published(MergedKeys keys) throws IOException {
         if (!snapshot.point().partlyPublished() || !visibility.locate(keys.key(), location)) {
@@ -125,7 +125,7 @@ final class SnapshotKeys implements RangeSource {
         } catch (CorruptionException e) {
             throw snapshots.corruption(e);
         } catch (IOException e) {
-            snapshot.ensureOpen(); // perhaps it was closed meanwhile
+            snapshot.ensureOpen(); // it may have been closed concurrently
             throw e;
         } finally {
             Reference.reachabilityFence(this.handle);

@@ -9,7 +9,7 @@ import org.agrona.collections.Hashing;
 import org.agrona.collections.Int2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** The point in time of a snapshot: how far sequences, clock and segments had come. Immutable. */
+/** The point in time of a snapshot: its sequence, clock time and segment lengths. Immutable. */
 final class SnapshotPoint {
 
     private final long sequence;
@@ -29,71 +29,70 @@ final class SnapshotPoint {
         this.time = time;
         this.extents = List.copyOf(extents);
         this.overlay = overlay;
-        // Without the cached iterator of the map, which threads must not share.
+        // Disable the map's cached iterator, which threads must not share.
         this.byHandle = new Int2ObjectHashMap<>(2 * extents.size() + 8, Hashing.DEFAULT_LOAD_FACTOR, false);
         extents.forEach(extent -> byHandle.put(extent.segment.handle(), extent));
     }
 
     /**
-     * Captures the present; called while nothing is being published.
+     * Captures the current state. Must be called while nothing is being published.
      *
-     * @param published the largest sequence that was published
-     * @param now the time of the clock, in epoch milliseconds
+     * @param published the highest published sequence
+     * @param now the clock time, in epoch milliseconds
      * @param listed the segments that make up the store
-     * @param overlay the overlay that stays for ever, because the store has stopped in the middle of a batch; else null
+     * @param overlay the overlay left permanently in place if the store stopped in the middle of a batch, or null
      */
     static SnapshotPoint now(long published, long now, List<Segment> listed, @Nullable Overlay overlay) {
         List<Extent> extents = new ArrayList<>();
         long sequence = published;
         for (Segment segment : listed) {
             long length = segment.length();
-            // One without records may be dropped, file and all.
+            // An empty segment may be dropped along with its file.
             if (length > SegmentHeader.LENGTH) {
                 extents.add(new Extent(segment, length));
-                // If the store has stopped, records may have been appended and published only in part. What is visible
-                // counts.
+                // If the store has stopped, appended records may be only partly published. Include whatever is visible.
                 sequence = Math.max(sequence, segment.maxSequence());
             }
         }
         return new SnapshotPoint(sequence, sequence > published, now, extents, overlay);
     }
 
-    /** No record of the snapshot has a larger sequence. */
+    /** An upper bound on the sequences in the snapshot. */
     long sequence() {
         return sequence;
     }
 
     /**
-     * Whether the store had stopped and may have records that were appended and never published. Then the newest record
-     * of a key need not be the one that counts.
+     * Whether the store had stopped with records appended but never published. If so, a key's latest record may not be
+     * the visible one.
      */
     boolean partlyPublished() {
         return partlyPublished;
     }
 
-    /** The time of the clock, in epoch milliseconds. */
+    /** The clock time, in epoch milliseconds. */
     long time() {
         return time;
     }
 
-    /** The overlay that stays for ever, or null. */
+    /** The permanent overlay of a stopped store, or null. */
     @Nullable
     Overlay overlay() {
         return overlay;
     }
 
-    /** The segments with records, by id. */
+    /** The non-empty segments, ordered by id. */
     List<Extent> extents() {
         return extents;
     }
 
-    /** Returns the extent of a segment, or null if it did not exist then, or had no records. */
+    /** Returns the extent of a segment, or null if it was empty or did not exist at this point. */
     @Nullable
     Extent extent(int handle) {
         return byHandle.get(handle);
     }
 
-    /** Whether the segment existed then and had records. */
+    /** Whether the segment existed and was non-empty at this point. */
     boolean covers(Segment segment) {
         return byHandle.containsKey(segment.handle());
     }

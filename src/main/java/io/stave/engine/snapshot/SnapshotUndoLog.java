@@ -7,29 +7,29 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * For each key that has changed since a snapshot was opened, the record that was live then. Off the heap, in the same
- * kind of table as the keydir, up to a limit.
+ * Maps each key that has changed since a snapshot was opened to the record that was live at that time. It uses the same
+ * off-heap table as the keydir, with a memory limit.
  *
- * <p>An entry names the record by segment and offset. If a merge has copied the record into a segment that is newer
- * than the snapshot, the entry has its sequence in these two fields instead, 63 bits.
+ * <p>An entry identifies the record by segment and offset. If a merge has copied the record into a segment newer than
+ * the snapshot, those two fields hold its 63-bit sequence instead.
  *
- * <p>Any thread may note and look up; readers inside the reader epoch, because tables are retired.
+ * <p>Thread-safe. Lookups must run inside the reader epoch, because tables are retired when they grow.
  */
 final class SnapshotUndoLog {
 
-    private static final int BY_PLACE = 0;
+    private static final int BY_LOCATION = 0;
     private static final int BY_SEQUENCE = 1;
 
     /**
-     * The size is checked each time so many entries were added, because tables of less than a page lie on the heap and
-     * are not counted as they are allocated.
+     * The total size is checked every N entries, because tables smaller than a page are on the heap and bypass the
+     * allocator's accounting.
      */
     private static final int CHECK_EVERY = 16;
 
-    /** The most bytes by which such tables grow between two checks: as many tables by 64 slots each. */
+    /** The maximum growth of such tables between two checks: N tables by 64 slots each. */
     private static final int MARGIN = CHECK_EVERY * 2048;
 
-    /** Thrown if another entry would take more memory than the limit. */
+    /** Thrown if another entry would exceed the memory limit. */
     static final class LimitException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -50,16 +50,16 @@ final class SnapshotUndoLog {
     }
 
     /**
-     * Notes that the record at this place was live. Noting it again changes nothing.
+     * Records that the record at this location was live. Idempotent.
      *
-     * @throws LimitException if that takes too much memory; nothing was noted
+     * @throws LimitException if the memory limit would be exceeded; nothing is recorded
      */
-    void notePlace(long high, int low, int segment, int offset) {
-        note(high, low, segment, offset, BY_PLACE);
+    void recordLocation(long high, int low, int segment, int offset) {
+        note(high, low, segment, offset, BY_LOCATION);
     }
 
-    /** Notes that the record with a sequence was live, as {@link #notePlace}. */
-    void noteSequence(long high, int low, long sequence) {
+    /** Like {@link #recordLocation}, but identifies the record by its sequence. */
+    void recordSequence(long high, int low, long sequence) {
         note(high, low, (int) (sequence >>> 31), (int) sequence & Integer.MAX_VALUE, BY_SEQUENCE);
     }
 
@@ -75,9 +75,9 @@ final class SnapshotUndoLog {
         return table.find(high, low, out);
     }
 
-    /** Whether an entry stands for this record. */
-    static boolean names(Location entry, int segment, int offset, long sequence) {
-        return entry.flags == BY_PLACE
+    /** Whether an entry identifies this record. */
+    static boolean identifies(Location entry, int segment, int offset, long sequence) {
+        return entry.flags == BY_LOCATION
                 ? entry.segment == segment && entry.offset == offset
                 : entry.segment == (int) (sequence >>> 31) && entry.offset == ((int) sequence & Integer.MAX_VALUE);
     }
@@ -87,7 +87,7 @@ final class SnapshotUndoLog {
         return table.count();
     }
 
-    /** The memory in bytes. */
+    /** The memory in use, in bytes. */
     long bytes() {
         return table.bytes();
     }
@@ -101,7 +101,7 @@ final class SnapshotUndoLog {
         table.close();
     }
 
-    /** Allocates memory up to the limit. While a table grows, the old and the new one count. */
+    /** An allocator that enforces the limit. While a table grows, both the old and the new one count. */
     private final class Limited implements TableMemory {
         @Override
         public ByteBuffer allocate(int bytes) {

@@ -15,8 +15,8 @@ import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.keydir.Key;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.Keydir;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.range.SegmentFile;
 import io.stave.engine.range.SortedKeys;
@@ -38,22 +38,21 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open snapshots. Opens them, lets them note what is about to change, and keeps the files of replaced segments as
- * long as a snapshot or a {@link FilePin} needs them.
+ * The registry of open snapshots. Opens them, feeds their undo logs, and keeps the files of replaced segments for as
+ * long as a snapshot or {@link FilePin} needs them.
  *
- * <p><b>The point in time</b> is captured by the leader of the write path while nothing is being published, so no write
- * lies across it. Two other changes take turns with that by the lock of this object: {@link #removing} an expired key,
- * which one cursor would otherwise see and another one not, and {@link #release} of a file. A merge that points keys at
- * its copies needs no lock: the segments listed are either its inputs or its outputs, and readers recognize a copy by
- * its sequence.
+ * <p><b>Consistency.</b> The write leader captures a snapshot's point in time between groups, so no write straddles it.
+ * Two other operations are serialized with the capture by this object's lock: {@link #removing} an expired key, which
+ * cursors could otherwise disagree about, and the {@link #release} of a file. Repointing by a merge needs no lock: the
+ * listed segments are either its inputs or its outputs, and readers recognize a copy by its sequence.
  *
- * <p>The list of open snapshots is replaced under the lock and read without it; the rest is guarded by the lock.
+ * <p><b>Locking.</b> The list of open snapshots is copy-on-write and is read without the lock, which guards the rest.
  */
 public final class Snapshots {
 
     private final StoreDirectory directory;
     private final LiveSegments segments;
-    private final Keydir keydir;
+    private final KeyDirectory keydir;
     private final KeyHash hash;
     private final ReaderEpoch epoch;
     private final Reclaimer reclaimer;
@@ -68,7 +67,7 @@ public final class Snapshots {
     private volatile long published;
     private volatile List<OpenSnapshot> open = List.of();
 
-    // The leader only.
+    // Leader only.
     private final Location leaderLocation = new Location();
 
     // Guarded by this.
@@ -77,20 +76,17 @@ public final class Snapshots {
     private final List<FilePin> filePins = new ArrayList<>();
     private boolean closed;
 
-    /** A segment that only snapshots still need, and what deletes its files. */
+    /** A segment that only snapshots still need, and the action that deletes its files. */
     private record Pin(Segment segment, Runnable delete) {}
 
-    /**
-     * What deletes the file of a blob to which nothing refers any more, the length of its value, and the snapshots and
-     * pins that were open then and have not ended yet.
-     */
+    /** An unreferenced blob: the snapshots and pins that still hold it, its length, and the action that deletes it. */
     private record BlobPin(Set<Object> keepers, long bytes, Runnable delete) {}
 
     /**
-     * Creates it without a snapshot.
+     * Creates an empty registry.
      *
-     * @param limit the memory that a snapshot may use, in bytes
-     * @param published the largest sequence that recovery found
+     * @param limit the memory limit per snapshot, in bytes
+     * @param published the highest sequence found by recovery
      */
     public Snapshots(
             ReadContext store,
@@ -119,14 +115,14 @@ public final class Snapshots {
         return log;
     }
 
-    /** Reports damage that a cursor has met; returns its argument, to be thrown. */
+    /** Reports corruption found by a cursor. Returns its argument for the caller to throw. */
     CorruptionException corruption(CorruptionException damage) {
         return events.corruption(damage);
     }
 
     // ---- opening
 
-    /** Opens a snapshot of the present. That is possible even if the store has stopped writing. */
+    /** Opens a snapshot of the current state, even if the store has stopped accepting writes. */
     public Snapshot open(Barrier barrier, SortedKeys storeKeys) {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(new KeydirMemory(directory, reclaimer::retire), limit);
         AtomicReference<@Nullable OpenSnapshot> taken = new AtomicReference<>();
@@ -146,7 +142,7 @@ public final class Snapshots {
         try {
             return new SnapshotHandle(this, snapshot);
         } catch (Throwable e) {
-            // Without a handle, for want of memory perhaps, nobody would ever close the snapshot.
+            // Without a handle, for example after running out of memory, the snapshot would never be closed.
             snapshot.end(StoreClosedException::new);
             throw e;
         }
@@ -165,7 +161,7 @@ public final class Snapshots {
         return snapshot;
     }
 
-    /** Creates what a cursor of this snapshot decides by which records to show. */
+    /** Creates the visibility check for one cursor of this snapshot. */
     VisibilityCheck visibility(OpenSnapshot snapshot) {
         return new VisibilityCheck(snapshot, keydir, segments, hash, epoch);
     }
@@ -178,7 +174,7 @@ public final class Snapshots {
         return blobs;
     }
 
-    /** Returns a segment as a file. If a merge has replaced the segment, {@code replaced} opens it. */
+    /** Returns a file view of a segment, which falls back to {@code replaced} once a merge has replaced the segment. */
     ReadableFile file(Segment segment, SegmentFile.Replaced replaced) {
         return new SegmentFile(reads, segment, replaced);
     }
@@ -189,17 +185,17 @@ public final class Snapshots {
 
     // ---- changes
 
-    /** Everything up to this sequence was published. */
+    /** The sequence up to which all writes are published. */
     public long published() {
         return published;
     }
 
-    /** Everything up to {@code sequence} was published. The leader only. */
+    /** Records that all writes up to {@code sequence} are published. Leader only. */
     public void published(long sequence) {
         published = sequence;
     }
 
-    /** Called before a key is overwritten or deleted. The leader only. */
+    /** Called before a key is overwritten or deleted. Leader only. */
     public void changing(long high, int low, Key key) {
         List<OpenSnapshot> concerned = open;
         if (concerned.isEmpty()) {
@@ -219,14 +215,15 @@ public final class Snapshots {
     }
 
     /**
-     * Runs {@code removal}, which removes a key from the keydir if it still has the location {@code at}. Any thread.
+     * Updates the undo logs and runs {@code removal}, which removes a key from the keydir if it is still at {@code at}.
+     * Thread-safe.
      */
     public synchronized boolean removing(long high, int low, Key key, Location at, BooleanSupplier removal) {
         if (!open.isEmpty()) {
             Location present = new Location();
             int slot = epoch.enter();
             try {
-                // Even if the removal comes too late, what is noted is true.
+                // The undo entry is correct even if the removal loses a race.
                 if (keydir.find(high, low, key, present)
                         && present.segment == at.segment
                         && present.offset == at.offset) {
@@ -243,9 +240,7 @@ public final class Snapshots {
 
     // ---- files
 
-    /**
-     * Deletes the files of a segment that no reader of the store can reach any more, as soon as no snapshot needs them.
-     */
+    /** Deletes the files of a segment that is unreachable for store reads, as soon as no snapshot needs them. */
     public void release(Segment segment, Runnable delete) {
         synchronized (this) {
             if (isPinned(segment)) {
@@ -257,8 +252,8 @@ public final class Snapshots {
     }
 
     /**
-     * Deletes the file of a blob to which nothing refers any more, once that is forced. First every reader that may be
-     * about to open it must leave, and all present snapshots and pins must end, for they may know of the blob.
+     * Deletes a blob whose last reference has been durably replaced. Deletion waits for readers that may be about to
+     * open it, and for all current snapshots and pins, which may refer to it.
      */
     public void releaseBlob(long bytes, Runnable delete) {
         synchronized (this) {
@@ -278,7 +273,7 @@ public final class Snapshots {
                 || filePins.stream().anyMatch(pin -> pin.covers(segment));
     }
 
-    /** Keeps the files of all segments that make up the store now; null if the store is closed. Called at a barrier. */
+    /** Pins the files of the current segments, or returns null if the store is closed. Must be called at a barrier. */
     public synchronized @Nullable FilePin pin() {
         if (closed) {
             return null;
@@ -291,23 +286,23 @@ public final class Snapshots {
         return pin;
     }
 
-    /** Called when a snapshot has ended; files that only it needed are deleted in the background. */
+    /** Called when a snapshot has ended. Files that only it needed are deleted in the background. */
     void ended(OpenSnapshot snapshot) {
         synchronized (this) {
             open = open.stream().filter(other -> other != snapshot).toList();
         }
-        giveUp(snapshot);
+        unpin(snapshot);
     }
 
-    /** The same for a pin. */
+    /** Called when a pin is closed, with the same effect. */
     void ended(FilePin pin) {
         synchronized (this) {
             filePins.remove(pin);
         }
-        giveUp(pin);
+        unpin(pin);
     }
 
-    private void giveUp(Object keeper) {
+    private void unpin(Object keeper) {
         List<Runnable> deletes = new ArrayList<>();
         synchronized (this) {
             List<Pin> freed =
@@ -320,7 +315,7 @@ public final class Snapshots {
         deletes.forEach(reclaimer::retire);
     }
 
-    /** Ends all snapshots and refuses new ones. */
+    /** Ends all snapshots and rejects new ones. */
     public void close() {
         List<OpenSnapshot> left;
         synchronized (this) {
@@ -330,9 +325,8 @@ public final class Snapshots {
         left.forEach(snapshot -> snapshot.end(StoreClosedException::new));
     }
 
-    // ---- figures
+    // ---- statistics
 
-    /** The figures of the open snapshots. */
     public Stats.Snapshots stats() {
         List<OpenSnapshot> now = open;
         long nanos = System.nanoTime();
@@ -345,17 +339,17 @@ public final class Snapshots {
                 now.stream().mapToLong(snapshot -> snapshot.undoLog().bytes()).sum());
     }
 
-    /** The length of the segments that are kept for snapshots and pins alone. */
+    /** The total length of the segments kept only for snapshots and pins. */
     public synchronized long pinnedBytes() {
         return pins.values().stream().mapToLong(pin -> pin.segment.length()).sum();
     }
 
-    /** The length of the blobs that are kept for snapshots and pins alone. */
+    /** The total length of the blobs kept only for snapshots and pins. */
     public synchronized long pinnedBlobBytes() {
         return blobPins.stream().mapToLong(BlobPin::bytes).sum();
     }
 
-    /** The length of the segments that are kept for this snapshot and perhaps for others. */
+    /** The total length of the replaced segments that this snapshot holds, possibly along with others. */
     public synchronized long pinnedBytes(OpenSnapshot snapshot) {
         return pins.values().stream()
                 .filter(pin -> snapshot.point().covers(pin.segment))

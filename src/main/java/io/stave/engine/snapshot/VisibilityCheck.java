@@ -4,9 +4,9 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.RecordReader;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.keydir.Fingerprint;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.KeyHash;
-import io.stave.engine.keydir.KeyRange;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveSegments;
 import io.stave.engine.segments.Overlay;
@@ -14,24 +14,25 @@ import io.stave.engine.segments.ReaderEpoch;
 import java.nio.ByteBuffer;
 
 /**
- * Decides whether a record was the newest of its key when the snapshot was opened, by the rule in {@link OpenSnapshot}.
- * Not thread-safe.
+ * Determines whether a record was the latest of its key when the snapshot was opened, using the rule described in
+ * {@link OpenSnapshot}. Not thread-safe.
  */
 final class VisibilityCheck {
 
     private final OpenSnapshot snapshot;
-    private final Keydir keydir;
+    private final KeyDirectory keydir;
     private final LiveSegments segments;
     private final KeyHash hash;
     private final ReaderEpoch epoch;
 
     private final Fingerprint fingerprint = new Fingerprint();
-    private final KeyRange range = new KeyRange();
+    private final KeySlice range = new KeySlice();
     private final Location present = new Location();
     private final Location undone = new Location();
     private final RecordReader reader = new RecordReader();
 
-    VisibilityCheck(OpenSnapshot snapshot, Keydir keydir, LiveSegments segments, KeyHash hash, ReaderEpoch epoch) {
+    VisibilityCheck(
+            OpenSnapshot snapshot, KeyDirectory keydir, LiveSegments segments, KeyHash hash, ReaderEpoch epoch) {
         this.snapshot = snapshot;
         this.keydir = keydir;
         this.segments = segments;
@@ -39,31 +40,28 @@ final class VisibilityCheck {
         this.epoch = epoch;
     }
 
-    /** Decides about the record with this sequence and place, whose key is a range of a buffer. */
+    /** Whether the record with this sequence, location and key is live in the snapshot. */
     boolean isLive(int segment, int offset, long sequence, ByteBuffer key, int keyPosition, int keyLength) {
         hash.hash(key, keyPosition, keyLength, fingerprint);
         range.at(key, keyPosition, keyLength);
         boolean live;
         int slot = epoch.enter();
         try {
-            // Inside the epoch, because a store that closes waits for readers that found it open.
+            // Check inside the epoch, because closing the store waits for readers that found it open.
             snapshot.ensureOpen();
-            live = judge(segment, offset, sequence);
+            live = wasLive(segment, offset, sequence);
         } catch (IllegalStateException e) {
             snapshot.ensureOpen();
             throw e;
         } finally {
             epoch.exit(slot);
         }
-        // If the snapshot has ended meanwhile, the undo log is gone and the answer may be wrong.
+        // If the snapshot has ended meanwhile, the undo log is gone and the result may be wrong.
         snapshot.ensureOpen();
         return live;
     }
 
-    /**
-     * Finds the record of a key in a store that has stopped, where nothing changes any more. False if the key is
-     * absent.
-     */
+    /** Finds a key's record in a stopped store, which no longer changes. Returns false if the key is absent. */
     boolean locate(byte[] key, Location into) {
         ByteBuffer bytes = ByteBuffer.wrap(key);
         hash.hash(bytes, 0, key.length, fingerprint);
@@ -71,7 +69,7 @@ final class VisibilityCheck {
         int slot = epoch.enter();
         try {
             snapshot.ensureOpen();
-            boolean there = findPresent();
+            boolean there = findCurrent();
             into.segment = present.segment;
             into.offset = present.offset;
             into.length = present.length;
@@ -81,13 +79,13 @@ final class VisibilityCheck {
         }
     }
 
-    private boolean judge(int segment, int offset, long sequence) {
-        boolean there = findPresent();
+    private boolean wasLive(int segment, int offset, long sequence) {
+        boolean there = findCurrent();
         if (there && present.segment == segment && present.offset == offset) {
             return true;
         }
         if (snapshot.undoLog().find(fingerprint.high, fingerprint.low, undone)) {
-            return SnapshotUndoLog.names(undone, segment, offset, sequence);
+            return SnapshotUndoLog.identifies(undone, segment, offset, sequence);
         }
         if (!there || snapshot.point().extent(present.segment) != null) {
             return false;
@@ -101,15 +99,15 @@ final class VisibilityCheck {
     }
 
     /**
-     * Looks up the key in the present store. Of overlays only one that stays for ever counts: what a passing one shows
-     * is newer than the snapshot, and is noted in the undo log only when it is written to the keydir.
+     * Looks up the key's current location. Only a permanent overlay is consulted: the changes in a transient one are
+     * newer than the snapshot, and reach the undo log only when they are applied to the keydir.
      */
-    private boolean findPresent() {
+    private boolean findCurrent() {
         Overlay over = snapshot.point().overlay();
-        Overlay.Answer answer =
-                over == null ? Overlay.Answer.UNKNOWN : over.find(fingerprint.high, fingerprint.low, present);
-        return answer == Overlay.Answer.UNKNOWN
+        Overlay.Result answer =
+                over == null ? Overlay.Result.UNKNOWN : over.find(fingerprint.high, fingerprint.low, present);
+        return answer == Overlay.Result.UNKNOWN
                 ? keydir.find(fingerprint.high, fingerprint.low, range, present)
-                : answer == Overlay.Answer.PRESENT;
+                : answer == Overlay.Result.PRESENT;
     }
 }

@@ -1,5 +1,5 @@
 /**
- * Snapshots: states of a store that stay readable while writes go on, and the walk over all of their keys. Begin with
+ * Snapshots: point-in-time views that stay readable while writes continue, and their cursors. Start with
  * {@link io.stave.engine.snapshot.Snapshots}.
  */
 @NullMarked

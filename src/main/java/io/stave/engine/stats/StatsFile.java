@@ -20,9 +20,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the file STATS each second in which a figure has changed. A rename replaces the old one, so that other
- * processes never see half of it. It is not forced, and the store never reads it. A close removes it; one that is left
- * of a crash says how old it is.
+ * Writes the STATS file once per second whenever the statistics have changed. It is replaced by a rename, so other
+ * processes never see a partial file. It is not fsynced, and the store never reads it. Closing the store deletes it; a
+ * copy left by a crash can be recognized by its timestamp.
  */
 public final class StatsFile {
 
@@ -31,9 +31,7 @@ public final class StatsFile {
     private static final String TEMPORARY_NAME = "STATS.tmp";
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * Writing may take this part of a thread's time at most, so a store of very many segments is described less often.
-     */
+    /** Writing uses at most 1/N of a thread's time, so a store with very many segments updates the file less often. */
     private static final long SHARE = 50;
 
     private final StoreDirectory directory;
@@ -45,9 +43,9 @@ public final class StatsFile {
     private final boolean inline;
     private final Worker worker;
 
-    // The worker only.
+    // Worker only.
     private long due = System.nanoTime();
-    private List<Object> figures = List.of();
+    private List<Object> lastValues = List.of();
 
     /**
      * Creates it; nothing is written before {@link #start}.
@@ -71,10 +69,7 @@ public final class StatsFile {
         this.worker = new Worker("stave-stats", health, inline, this::replaceWhenDue);
     }
 
-    /**
-     * Starts the thread. A store that runs inline has no such file, and neither has one for whose thread there is no
-     * memory.
-     */
+    /** Starts the thread. No file is written if the store runs inline or the thread cannot be created. */
     public void start() {
         try {
             if (!inline) {
@@ -85,7 +80,7 @@ public final class StatsFile {
         }
     }
 
-    /** Ends the thread and removes the file. */
+    /** Stops the thread and deletes the file. */
     public void close() {
         worker.close();
         if (!inline) {
@@ -98,7 +93,7 @@ public final class StatsFile {
         try {
             directory.delete(name);
         } catch (IOException | RuntimeException | Error e) {
-            log.debug(name + " stays behind", e);
+            log.debug(name + " could not be deleted", e);
         }
     }
 
@@ -108,7 +103,7 @@ public final class StatsFile {
             return due - started;
         }
         try {
-            directory.keepLock(); // each second, for a store that only appends would not notice
+            directory.keepLock(); // every second, because a store that only appends would not notice a lost lock
             Stats now = stats.get();
             if (now != null) {
                 replace(now);
@@ -128,13 +123,13 @@ public final class StatsFile {
     }
 
     private void replace(Stats stats) throws IOException {
-        List<Object> latest = StatsText.figures(stats);
-        if (latest.equals(figures)) {
+        List<Object> latest = StatsText.values(stats);
+        if (latest.equals(lastValues)) {
             return;
         }
         byte[] bytes = StatsText.of(stats).getBytes(StandardCharsets.UTF_8);
         if (!room.test(bytes.length)) {
-            throw new NoSpaceException(NAME, "what is left is kept for merges and deletes");
+            throw new NoSpaceException(NAME, "the remaining space is reserved for merges and deletes");
         }
         directory.delete(TEMPORARY_NAME);
         try (WritableFile file = directory.create(TEMPORARY_NAME)) {
@@ -144,6 +139,6 @@ public final class StatsFile {
             throw e;
         }
         directory.rename(TEMPORARY_NAME, NAME);
-        figures = latest;
+        lastValues = latest;
     }
 }

@@ -7,7 +7,7 @@ import io.stave.Stats;
 import io.stave.engine.common.Counters;
 import io.stave.engine.disk.WriteController;
 import io.stave.engine.format.segment.Segment;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.merge.Merger;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
@@ -17,7 +17,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Collects the figures of all parts. */
+/** Assembles {@link Stats} from the store's components. */
 public final class StatsReport {
 
     private static final Stats.Blobs NO_BLOBS = new Stats.Blobs(0, 0, 0);
@@ -30,15 +30,15 @@ public final class StatsReport {
     private final Counters counters;
     private final Supplier<RecoveryReport> recovery;
 
-    /** For one store, as it is being opened. */
+    /** Creates the report for a store that is being opened. */
     public StatsReport(Counters counters, Supplier<RecoveryReport> recovery) {
         this.counters = counters;
         this.recovery = recovery;
     }
 
-    /** For a store that is open for writing. */
+    /** Returns the statistics of a writable store. */
     public Stats of(
-            Keydir keydir,
+            KeyDirectory keydir,
             LiveSegments segments,
             LiveBlobs blobs,
             WriteQueue writeQueue,
@@ -65,13 +65,13 @@ public final class StatsReport {
                 new Stats.BackPressure(controller.lastNanos(), controller.totalNanos()));
     }
 
-    /** Of a store that is read only. */
-    public Stats of(Keydir keydir, LiveSegments segments, long version) {
+    /** Returns the statistics of a read-only store. */
+    public Stats of(KeyDirectory keydir, LiveSegments segments, long version) {
         return of(keydir, segments, 0, NO_BLOBS, version, 0, NO_COMMITS, NO_MERGES, NO_SNAPSHOTS, NO_PRESSURE);
     }
 
     private Stats of(
-            Keydir keydir,
+            KeyDirectory keydir,
             LiveSegments segments,
             long pinnedBySnapshots,
             Stats.Blobs blobs,

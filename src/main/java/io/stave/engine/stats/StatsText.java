@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Stats as text, for the STATS file: a line for each figure, its name and its value, between a first and a last line
- * that tell a whole file from part of one.
+ * The text format of the STATS file: one name and value per line, between a header and a trailer that reveal a
+ * truncated file.
  *
  * <pre>
  *   stave-stats 1
@@ -22,29 +22,29 @@ import java.util.stream.Stream;
  *   end
  * </pre>
  *
- * <p>The names are those of the record components, so a new figure needs no word here. Of a list other than that of the
- * segments, the count.
+ * <p>Names are derived from the record components, so new statistics appear automatically. For lists other than the
+ * segments, only the count is written.
  */
 final class StatsText {
 
-    /** The first line; the number changes when a name changes its meaning. */
-    static final String FIRST = "stave-stats 1";
+    /** The header line. The number is incremented when a name changes its meaning. */
+    static final String HEADER = "stave-stats 1";
 
-    /** The last line. */
-    static final String LAST = "end";
+    /** The trailer line. */
+    static final String TRAILER = "end";
 
     private static final Set<String> TIMES = Set.of("time", "uptimeNanos");
 
     private StatsText() {}
 
     static String of(Stats stats) {
-        StringBuilder text = new StringBuilder(4096).append(FIRST).append('\n');
+        StringBuilder text = new StringBuilder(4096).append(HEADER).append('\n');
         append(text, "", stats);
-        return text.append(LAST).append('\n').toString();
+        return text.append(TRAILER).append('\n').toString();
     }
 
-    /** All that a text says, but for when it was made. */
-    static List<Object> figures(Stats stats) {
+    /** Returns all values except the timestamps, for detecting changes. */
+    static List<Object> values(Stats stats) {
         return Stream.of(Stats.class.getRecordComponents())
                 .filter(component -> !TIMES.contains(component.getName()))
                 .map(component -> value(component, stats))

@@ -1,4 +1,4 @@
-/** The figures of a store, for its user and for those who look on from outside. */
+/** Store statistics, for the API and for external monitoring through the STATS file. */
 @NullMarked
 package io.stave.engine.stats;
 

@@ -8,9 +8,8 @@ import java.util.List;
 import java.util.concurrent.locks.Condition;
 
 /**
- * Limits the bytes of asynchronous writes that are not completed yet. Callers wait in turn: otherwise many small writes
- * would acquire all that is released, and a large one would never find enough. Guarded by the lock of the
- * {@link WriteQueue}.
+ * Limits the bytes of asynchronous writes in flight. Waiters are served in FIFO order, since small writes would
+ * otherwise starve a large one. Guarded by the {@link WriteQueue} lock.
  */
 final class AsyncWriteLimiter {
 
@@ -22,11 +21,11 @@ final class AsyncWriteLimiter {
     private long pending;
 
     /**
-     * Creates a limiter with nothing pending.
+     * Creates a limiter with nothing in flight.
      *
-     * @param released a condition of the lock of the {@link WriteQueue}, to wait on
-     * @param completer the worker that releases bytes, and so must never wait for them
-     * @param ensureOpen throws if the store is closed or has stopped, so that waiting would be in vain
+     * @param released a condition of the {@link WriteQueue} lock
+     * @param completer the worker that releases bytes, and therefore must never wait for them
+     * @param ensureOpen throws if the store is closed or has stopped, which ends the wait
      */
     AsyncWriteLimiter(long limit, Condition released, Worker completer, Runnable ensureOpen) {
         this.limit = limit;
@@ -36,8 +35,8 @@ final class AsyncWriteLimiter {
     }
 
     /**
-     * Waits until {@code bytes} more stay below the limit, or throws if the caller must not wait. A write above the
-     * limit passes when nothing else is pending. Callers that must not wait may overtake those that do.
+     * Waits until {@code bytes} more fit within the limit, or throws if the caller must not block. A write above the
+     * limit is admitted when nothing else is in flight. Non-blocking callers may overtake blocked ones.
      */
     void await(long bytes, Overflow overflow) {
         boolean waits = overflow == Overflow.BLOCK && !completer.isCurrentThread();
@@ -56,7 +55,7 @@ final class AsyncWriteLimiter {
             } while (waiting.peek() != turn || !fits(bytes));
         } finally {
             waiting.remove(turn);
-            released.signalAll(); // the next one may fit too
+            released.signalAll(); // the next waiter may fit too
         }
     }
 
@@ -75,7 +74,7 @@ final class AsyncWriteLimiter {
         released.signalAll();
     }
 
-    /** Wakes all who wait, so that they notice that the store was closed or has stopped. */
+    /** Wakes all waiters so that they notice that the store is closed or has stopped. */
     void wakeAll() {
         released.signalAll();
     }

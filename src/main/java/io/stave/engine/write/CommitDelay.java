@@ -3,76 +3,76 @@ package io.stave.engine.write;
 import io.stave.engine.common.NanoClock;
 
 /**
- * Delays the next group until the writers woken by the last force have joined it with their next write, so that one
- * force serves them all. Without the delay two halves would take turns.
+ * Adaptive group commit delay. Holds back the next group until the writers woken by the last fsync have joined it, so
+ * that one fsync serves them all. Without it, writers would split into two groups that alternate.
  *
- * <p>The delay is at most half as long as a force takes. If too few come back it is left out, the longer the more often
- * it was in vain. A single writer never waits, nor do asynchronous writes, nor a group that comes after one without a
- * force. PostgreSQL has the same with settings, {@code commit_delay} and {@code commit_siblings}.
+ * <p>The delay is at most half the fsync latency. If too few writers return, it is skipped with exponential backoff. It
+ * never applies to a single writer, to asynchronous writes, or after a group that was not synced. PostgreSQL's
+ * {@code commit_delay} and {@code commit_siblings} are the hand-tuned equivalent.
  */
 final class CommitDelay {
 
-    /** The longest wait, whatever a force takes, in nanoseconds. */
-    private static final long LONGEST = 1_000_000;
+    /** Upper bound on the delay, regardless of fsync latency. */
+    private static final long MAX_DELAY_NANOS = 1_000_000;
 
-    /** The average duration of a force moves by this part towards the latest one. */
-    private static final int SHARE_OF_LAST = 8;
+    /** Each sample moves the average fsync latency by 1/N of the difference. */
+    private static final int SMOOTHING = 8;
 
-    /** The most groups in a row for which the delay is left out. */
-    private static final int MOST_LEFT_OUT = 64;
+    /** The maximum number of consecutive groups for which the delay is skipped. */
+    private static final int MAX_BACKOFF = 64;
 
     private final NanoClock clock;
     private final Runnable pause;
 
-    /** Writers that wait in groups which have not ended. Written under the lock of the {@link WriteQueue}. */
+    /** Writers blocked in unfinished groups. Written under the {@link WriteQueue} lock. */
     private volatile int present;
 
-    // The leader only.
+    // Leader only.
     private int expected;
     private long forceNanos;
-    private int leftOut;
-    private int toLeaveOut;
+    private int backoff;
+    private int skipsLeft;
 
-    /** {@code pause} is run repeatedly while this waits. */
+    /** Creates a delay that runs {@code pause} repeatedly while it waits. */
     CommitDelay(NanoClock clock, Runnable pause) {
         this.clock = clock;
         this.pause = pause;
     }
 
-    /** A writer that waits has joined a group. Under the lock. */
+    /** Records that a blocking writer has joined a group. Called under the lock. */
     void joined() {
         present = present + 1;
     }
 
-    /** {@code writers} have left with a group that has ended. Under the lock, by the leader. */
+    /** Records that a group with this many writers has finished. Called by the leader, under the lock. */
     void left(int writers) {
         present = present - writers;
         expected = present + writers;
     }
 
-    /** The force of the last group took {@code nanos}; 0 if there was none. The leader only. */
+    /** Records the fsync latency of the last group, or 0 if it was not synced. Leader only. */
     void forced(long nanos) {
-        long counted = Math.min(nanos, 2 * LONGEST);
-        forceNanos = nanos == 0 || forceNanos == 0 ? counted : forceNanos + (counted - forceNanos) / SHARE_OF_LAST;
+        long counted = Math.min(nanos, 2 * MAX_DELAY_NANOS);
+        forceNanos = nanos == 0 || forceNanos == 0 ? counted : forceNanos + (counted - forceNanos) / SMOOTHING;
     }
 
-    /** Waits for the writers that are expected, unless that was in vain lately. The leader, before it takes a group. */
+    /** Waits for the expected writers, unless backing off. Called by the leader before it takes a group. */
     void await() {
         int missing = expected - present;
         if (missing <= 0 || forceNanos == 0) {
             return;
         }
-        if (toLeaveOut > 0) {
-            toLeaveOut--;
+        if (skipsLeft > 0) {
+            skipsLeft--;
             return;
         }
-        long longest = Math.min(forceNanos / 2, LONGEST);
+        long longest = Math.min(forceNanos / 2, MAX_DELAY_NANOS);
         long begun = clock.nanos();
         while (present < expected && clock.nanos() - begun < longest) {
             pause.run();
         }
         boolean worthIt = 2 * (expected - present) <= missing;
-        leftOut = worthIt ? 0 : Math.min(MOST_LEFT_OUT, 2 * leftOut + 1);
-        toLeaveOut = leftOut;
+        backoff = worthIt ? 0 : Math.min(MAX_BACKOFF, 2 * backoff + 1);
+        skipsLeft = backoff;
     }
 }

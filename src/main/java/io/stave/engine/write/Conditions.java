@@ -9,15 +9,15 @@ import io.stave.engine.read.ReadPath;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether the condition of a write holds (I2), under the lock of the {@link WriteQueue}.
+ * Evaluates the conditions of writes (I2), under the {@link WriteQueue} lock.
  *
- * <p>The newest record of the key counts. It may be pending, in a group that is not published yet; otherwise the keydir
- * points at it. An answer that rests on a pending record is given only after that group has ended, and decided again if
- * the group failed.
+ * <p>A condition is checked against the key's latest record, which is either pending in an unpublished group or
+ * referenced by the keydir. A result that depends on a pending record is returned only after that group has finished,
+ * and is re-evaluated if the group fails.
  *
- * <p>The keydir does not know versions. The version of a published record is read before the lock is taken, so that no
- * writer waits for a disk. Under the lock it still holds if the key is at the same location: no location is ever used
- * for two versions.
+ * <p>The keydir does not store versions, so the version of a published record is read before the lock is taken, which
+ * keeps disk reads out of the critical section. Under the lock, that version is still current if the key's location is
+ * unchanged, because a location is never reused for another version.
  */
 final class Conditions {
 
@@ -37,10 +37,10 @@ final class Conditions {
     /**
      * The outcome for one write.
      *
-     * @param apply its condition holds
-     * @param absent the caller is told that the key was absent, though the write may be applied
-     * @param again the key has moved since it was read, so it must be read again
-     * @param dependsOn the group whose pending record decided, or null if none did
+     * @param apply whether the write is to be applied
+     * @param absent whether to report the key as absent, even if the write is applied
+     * @param again whether the key has moved since it was read and must be read again
+     * @param dependsOn the group whose pending record determined the outcome, or null
      */
     record Decision(
             boolean apply,
@@ -51,13 +51,13 @@ final class Conditions {
         private static final Decision REFUSE = new Decision(false, true, false, null);
         static final Decision AGAIN = new Decision(false, false, true, null);
 
-        /** A delete of what has expired: the clock may be set back, and the key must not return then. */
+        /** Deletes an expired value, so that it cannot reappear if the clock is set back. */
         private static final Decision REMOVE_EXPIRED = new Decision(true, true, false, null);
     }
 
     /**
-     * Reads what {@link #judge} will need, without the lock. For a delete it is enough that the record exists, unless
-     * it expires.
+     * Reads what {@link #evaluate} will need, without the lock. A plain delete needs no read unless the record has an
+     * expiry.
      */
     void read(Write write) {
         if (write.toRead) {
@@ -67,12 +67,12 @@ final class Conditions {
         }
     }
 
-    /** Starts to decide another request. Under the lock. */
+    /** Starts evaluating a new request. Called under the lock. */
     void begin() {
         timeRead = false;
     }
 
-    /** All conditions of a request are decided by one time, or together they might see a state that never existed. */
+    /** Reads the clock once per request. Otherwise its conditions could jointly see a state that never existed. */
     private boolean expired(long expiry) {
         if (expiry == RecordFormat.NO_EXPIRY) {
             return false;
@@ -84,14 +84,14 @@ final class Conditions {
         return now >= expiry;
     }
 
-    /** Decides one write. Under the lock. */
-    Decision judge(Write write, GroupQueue groups) {
+    /** Evaluates the condition of one write. Called under the lock. */
+    Decision evaluate(Write write, GroupQueue groups) {
         if (write.condition == Write.Condition.ALWAYS) {
             return Decision.APPLY;
         }
         WriteGroup pending = groups.find(write.high, write.low);
         if (pending != null) {
-            return judgeByPending(write, pending);
+            return evaluatePending(write, pending);
         }
         boolean there = reads.findPublished(write.high, write.low, write.key, found);
         if (write.condition == Write.Condition.PRESENT) {
@@ -103,7 +103,7 @@ final class Conditions {
             }
         }
         ObservedVersion observed = write.observed;
-        if (there ? observed == null || !observed.liesAt(found) : observed != null) {
+        if (there ? observed == null || !observed.isAt(found) : observed != null) {
             write.toRead = true;
             return Decision.AGAIN;
         }
@@ -114,7 +114,7 @@ final class Conditions {
         return matches(write, observed == null || expired ? 0 : observed.version()) ? Decision.APPLY : Decision.REFUSE;
     }
 
-    private Decision judgeByPending(Write write, WriteGroup group) {
+    private Decision evaluatePending(Write write, WriteGroup group) {
         GroupRecords records = group.records;
         int i = records.find(write.high, write.low);
         boolean put = !records.isTombstone(i);
@@ -127,7 +127,7 @@ final class Conditions {
         return new Decision(applies, !applies, false, group);
     }
 
-    /** An absent key, version 0, can be put but not deleted. */
+    /** Version 0 matches an absent key for a put, but never for a delete. */
     private static boolean matches(Write write, long version) {
         return version == write.expectedVersion && (version != 0 || write.isPut());
     }

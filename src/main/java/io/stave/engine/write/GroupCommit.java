@@ -23,8 +23,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits a group: append, force, publish, in this order (I1, I2). Only the leader runs it, so one thread at a time and
- * in the order of the sequences; the keydir therefore ends up with the newest record of each key.
+ * Commits a group of writes: append, fsync, publish, in that order (I1, I2). Only the leader runs it, so groups are
+ * committed one at a time in sequence order, and the keydir ends up with the latest record of each key.
  */
 public final class GroupCommit {
 
@@ -34,22 +34,22 @@ public final class GroupCommit {
     private final ReadPath reads;
     private final BackgroundErrorHandler health;
     private final Counters counters;
-    private final ChangeSignal news;
+    private final ChangeSignal changeSignal;
     private final PeriodicSync periodicSync;
     private final WriteController controller;
     private final LongConsumer garbage;
     private final LiveBlobs blobs;
     private final Consumer<BlobReference> blobRemoval;
 
-    // The leader only.
+    // Leader only.
     private final Location present = new Location();
-    private long prefetched; // keeps the reads of prefetch from being optimized away
+    private long prefetched; // keeps the prefetch loads from being optimized away
 
     /**
-     * Commits groups to {@code log}.
+     * Creates a committer for {@code log}.
      *
-     * @param garbage takes how many bytes each group has turned into garbage
-     * @param blobRemoval deletes a blob that nothing refers to any more
+     * @param garbage receives the number of bytes that each group turned into garbage
+     * @param blobRemoval deletes an unreferenced blob
      */
     public GroupCommit(
             WriteContext store,
@@ -65,7 +65,7 @@ public final class GroupCommit {
         this.reads = store.reads();
         this.health = store.health();
         this.counters = store.counters();
-        this.news = store.news();
+        this.changeSignal = store.news();
         this.periodicSync = periodicSync;
         this.controller = controller;
         this.garbage = garbage;
@@ -73,7 +73,7 @@ public final class GroupCommit {
         this.blobRemoval = blobRemoval;
     }
 
-    /** Commits the group; returns why nothing of it was applied, or null. */
+    /** Commits the group. Returns null on success, or the failure if nothing was applied. */
     @Nullable
     RuntimeException commit(WriteGroup group) {
         try {
@@ -88,28 +88,28 @@ public final class GroupCommit {
         } catch (StaveException e) {
             return e;
         } catch (RuntimeException | Error e) {
-            // The records may lie in the file without being visible.
+            // The records may be in the file without being visible.
             return health.stop(e);
         }
         return group.tasks().isEmpty() ? null : runTasks(group);
     }
 
     /**
-     * Runs the tasks of the group. Their failure stops the store: the records are published already, so it must not
-     * look as if they had failed.
+     * Runs the group's tasks. A failure stops the store, because the records are already published and must not appear
+     * to have been rolled back.
      */
     private @Nullable RuntimeException runTasks(WriteGroup group) {
         try {
             group.tasks().forEach(Runnable::run);
             return null;
         } catch (StoreFailedException e) {
-            return e; // the store has stopped already
+            return e; // the store has already stopped
         } catch (RuntimeException | Error e) {
             return health.stop(e);
         }
     }
 
-    /** Throws if there is no space for puts that are about to join a group. */
+    /** Throws if the request contains puts and there is no disk space for them. */
     void checkRoom(WriteRequest request) {
         if (!request.onlyDeletes()) {
             log.checkPut(request.bytes());
@@ -133,7 +133,7 @@ public final class GroupCommit {
             publish(records, segment);
             garbage.accept(keydirUpdater.takeGarbage());
             if (force) {
-                news.changed();
+                changeSignal.changed();
                 releaseBlobs();
             } else {
                 group.quick = blobs.isEmpty() && !controller.engaged() && log.fullness() == 0;
@@ -144,13 +144,13 @@ public final class GroupCommit {
         } else if (group.force()) {
             log.force();
             releaseBlobs();
-            news.changed();
+            changeSignal.changed();
         }
     }
 
     /**
-     * Makes the group visible: record by record, or all at once if it holds a batch (I5). If the keydir fails half-way,
-     * for want of memory to grow, the store stops and the overlay stays, so that readers go on to see the whole batch.
+     * Makes the group visible, record by record, or atomically if it contains a batch (I5). If the keydir runs out of
+     * memory partway, the store stops and the overlay stays in place, so readers still see the whole batch.
      */
     private void publish(GroupRecords group, Segment segment) {
         if (group.hasBatch()) {
@@ -165,7 +165,7 @@ public final class GroupCommit {
 
     private void publishEach(GroupRecords group, Segment segment) {
         for (int i = 0; i < group.count(); i++) {
-            if (i % ReadPath.PREFETCHED_TOGETHER == 0) {
+            if (i % ReadPath.PREFETCH_BATCH == 0) {
                 prefetch(group, i);
             }
             int length = group.length(i);
@@ -186,16 +186,16 @@ public final class GroupCommit {
     }
 
     private void prefetch(GroupRecords group, int from) {
-        int count = Math.min(ReadPath.PREFETCHED_TOGETHER, group.count() - from);
+        int count = Math.min(ReadPath.PREFETCH_BATCH, group.count() - from);
         if (count > 1) {
             prefetched += reads.prefetch(count, i -> group.high(from + i));
         }
     }
 
     /**
-     * Whether the group must be forced although none of its writes asks for it: because it writes or replaces a large
-     * value, or because a replaced one still waits for a force. Otherwise a power cut could take back the new record
-     * after the old blob was deleted, and the old record would refer to nothing (I1).
+     * Whether the group needs an fsync that none of its writes requested: it writes or replaces a blob, or a replaced
+     * blob is still awaiting one. Otherwise power loss could undo the new record after the old blob was deleted,
+     * leaving the old record with a dangling reference (I1).
      */
     private boolean needsSync(GroupRecords group) {
         if (group.hasBlob() || blobs.anyUnreferenced()) {
@@ -212,7 +212,7 @@ public final class GroupCommit {
         return false;
     }
 
-    /** Deletes the blobs that were replaced, now that the records which replaced them are forced. */
+    /** Deletes replaced blobs, now that the records that replaced them are durable. */
     private void releaseBlobs() {
         if (blobs.anyUnreferenced()) {
             blobs.takeUnreferenced().forEach(blobRemoval);

@@ -6,35 +6,34 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups of the {@link WriteQueue}, oldest first: the one being committed, full ones and those of one large
- * request, and the one that gathers. Guarded by the queue's lock.
+ * The groups of the {@link WriteQueue}, oldest first: the one being committed, closed groups (full, or holding one
+ * large request), and the one still gathering writes. Guarded by the queue's lock.
  */
 final class GroupQueue {
 
     /**
-     * The maximum buffer capacity that is remembered for later groups, in bytes: enough for the longest value and for
-     * two alternating groups. Most of it is only weakly reachable, see {@link GroupRecords}.
+     * The maximum total buffer capacity of the free list, in bytes: enough for the longest value and two alternating
+     * groups. Most of it is only weakly reachable; see {@link GroupRecords}.
      */
-    private static final int MAX_KEPT = 18 << 20;
+    private static final int MAX_FREE_BYTES = 18 << 20;
 
     private final int limit;
     private final ArrayDeque<WriteGroup> full = new ArrayDeque<>();
     private WriteGroup gathering = new WriteGroup(new GroupRecords(), false);
     private @Nullable WriteGroup committing;
 
-    // Smallest first. At least one is left while no group is full, so that a leader can take the gathering group even
-    // if
-    // there is no memory for another.
+    // Free list, smallest first. It is never empty while no group is full, so the leader can always take the gathering
+    // group without allocating.
     private final ArrayDeque<WriteGroup> free = new ArrayDeque<>();
     private long freeBytes;
 
-    /** Creates an empty queue; {@code limit} is the most bytes of a group that holds more than one request. */
+    /** Creates an empty queue. {@code limit} is the maximum size in bytes of a group with more than one request. */
     GroupQueue(int limit) {
         this.limit = limit;
-        keep(new WriteGroup(new GroupRecords(), false));
+        recycle(new WriteGroup(new GroupRecords(), false));
     }
 
-    /** Returns the gathering group, or starts another one if {@code bytes} do not fit in. */
+    /** Returns the gathering group, first starting a new one if {@code bytes} do not fit. */
     WriteGroup groupFor(long bytes) {
         if (!gathering.records.hasRoom(bytes, limit)) {
             startNextGroup();
@@ -42,7 +41,7 @@ final class GroupQueue {
         return gathering;
     }
 
-    /** Queues the gathering group and starts another one. If there is no memory for that, nothing has changed. */
+    /** Closes the gathering group and starts a new one. Changes nothing if allocation fails. */
     private void startNextGroup() {
         WriteGroup next = free.isEmpty() ? new WriteGroup(new GroupRecords(), false) : take(free.getFirst());
         full.add(gathering);
@@ -55,7 +54,7 @@ final class GroupQueue {
         return unused;
     }
 
-    /** Memory for a large request, which is copied before it joins; null if there is none to spare. */
+    /** Returns a spare buffer into which a large request can be copied before it joins, or null if there is none. */
     @Nullable
     GroupRecords spare() {
         return free.size() > 1 ? take(free.getLast()).records : null;
@@ -71,13 +70,13 @@ final class GroupQueue {
         return group;
     }
 
-    /** The group to be committed next. */
+    /** Returns the group to be committed next. */
     WriteGroup next() {
         WriteGroup oldest = full.peek();
         return oldest == null ? gathering : oldest;
     }
 
-    /** Makes the next group the one that is being committed. */
+    /** Removes the next group and marks it as being committed. */
     WriteGroup take() {
         if (full.isEmpty()) {
             startNextGroup();
@@ -87,25 +86,25 @@ final class GroupQueue {
         return taken;
     }
 
-    /** The group that is being committed, or null. */
+    /** Returns the group being committed, or null. */
     @Nullable
     WriteGroup committing() {
         return committing;
     }
 
-    /** Ends the group that was being committed, and keeps its memory for another one. */
+    /** Finishes the group being committed and recycles its memory. */
     void ended(WriteGroup group, boolean failed) {
         if (!group.large) {
-            keep(group);
-        } else if (!failed) { // else the request may try again with its records
-            keep(new WriteGroup(group.records, false));
+            recycle(group);
+        } else if (!failed) { // a failed request may retry with the same records
+            recycle(new WriteGroup(group.records, false));
         }
         committing = null;
     }
 
-    private void keep(WriteGroup unused) {
+    private void recycle(WriteGroup unused) {
         int bytes = unused.records.capacity();
-        if (freeBytes + bytes > MAX_KEPT) {
+        if (freeBytes + bytes > MAX_FREE_BYTES) {
             return;
         }
         unused.clear();
@@ -117,12 +116,12 @@ final class GroupQueue {
         freeBytes += bytes;
     }
 
-    /** Whether nothing waits to be committed. */
+    /** Whether no group is waiting to be committed. */
     boolean isEmpty() {
         return full.isEmpty() && gathering.isEmpty();
     }
 
-    /** The newest group that holds a record of the key, or null. */
+    /** Returns the newest group with a record for the key, or null. */
     @Nullable
     WriteGroup find(long high, int low) {
         if (gathering.records.find(high, low) >= 0) {

@@ -4,7 +4,7 @@ import io.stave.engine.format.blob.BlobReference;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.keydir.Key;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.segments.LiveBlobs;
 import io.stave.engine.segments.LiveSegments;
@@ -13,22 +13,22 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes changes visible. The only class that changes the keydir of an open store; it also keeps the live bytes of the
- * segments in step, and lets open snapshots note what is about to change.
+ * Publishes changes to the keydir. No other class modifies the keydir of an open store. It also maintains the segments'
+ * live byte counts, and lets open snapshots record locations before they are overwritten.
  *
- * <p>{@link #put} and {@link #delete} belong to the leader of the write path, which publishes in the order of the
- * sequences (I2). {@link #move} and {@link #expire} may run on any thread: they change a key only if it still has the
- * given location, so they never undo a newer write.
+ * <p>Only the write leader calls {@link #put} and {@link #delete}, in sequence order (I2). Any thread may call
+ * {@link #move} and {@link #expire}: they change a key only if it is still at the given location, so they never undo a
+ * newer write.
  */
 public final class KeydirUpdater {
 
-    private final Keydir keydir;
+    private final KeyDirectory keydir;
     private final LiveSegments segments;
     private final LiveBlobs blobs;
     private final Snapshots snapshots;
     private final IntConsumer superseded;
 
-    // The leader only.
+    // Leader only.
     private final Location previous = new Location();
     private long garbage;
     private boolean firstExpires;
@@ -36,10 +36,11 @@ public final class KeydirUpdater {
     /**
      * Creates an updater for {@code keydir}.
      *
-     * @param superseded takes the offset of each record in the active segment that a later record there has replaced
+     * @param superseded receives the offset of each record in the active segment that is overwritten within that
+     *     segment
      */
     public KeydirUpdater(
-            Keydir keydir, LiveSegments segments, LiveBlobs blobs, Snapshots snapshots, IntConsumer superseded) {
+            KeyDirectory keydir, LiveSegments segments, LiveBlobs blobs, Snapshots snapshots, IntConsumer superseded) {
         this.keydir = keydir;
         this.segments = segments;
         this.blobs = blobs;
@@ -48,8 +49,8 @@ public final class KeydirUpdater {
     }
 
     /**
-     * Publishes a put of {@code length} bytes in {@code segment}, the active one. It expires at {@code expiry}, in
-     * epoch milliseconds or {@link RecordFormat#NO_EXPIRY}; {@code blob} is the large value that it refers to, if any.
+     * Publishes a put of {@code length} bytes in the active segment. {@code expiry} is in epoch milliseconds, or
+     * {@link RecordFormat#NO_EXPIRY}. {@code blob} is the blob that the record refers to, if any.
      */
     void put(
             long high,
@@ -73,7 +74,7 @@ public final class KeydirUpdater {
             removePrevious(blob);
         }
         if (expiry != RecordFormat.NO_EXPIRY) {
-            firstExpires |= segment.expires(expiry);
+            firstExpires |= segment.registerExpiry(expiry);
         }
     }
 
@@ -98,21 +99,21 @@ public final class KeydirUpdater {
         return (location.flags & Location.BLOB) != 0;
     }
 
-    /** Returns the bytes that became garbage since the last call. The leader only. */
+    /** Returns the bytes that have become garbage since the last call. Leader only. */
     long takeGarbage() {
         long bytes = garbage;
         garbage = 0;
         return bytes;
     }
 
-    /** A whole group was published; {@code lastSequence} is its largest sequence. */
+    /** Records that a whole group, ending at {@code lastSequence}, has been published. */
     void published(long lastSequence) {
         snapshots.published(lastSequence);
     }
 
     /**
-     * Returns whether, since the last call, a segment has got its first record that expires, so that a sweep must be
-     * planned. The leader only.
+     * Returns whether a segment has received its first expiring record since the last call, so that a sweep must be
+     * scheduled. Leader only.
      */
     public boolean takeFirstExpires() {
         boolean first = firstExpires;
@@ -120,7 +121,7 @@ public final class KeydirUpdater {
         return first;
     }
 
-    /** Removes an expired key if it still has the location {@code at}; returns whether it did. Any thread. */
+    /** Removes an expired key if it is still at location {@code at}, and returns whether it did. Thread-safe. */
     public boolean expire(long high, int low, Key key, Location at) {
         Location removed = new Location();
         boolean expired = snapshots.removing(
@@ -134,7 +135,7 @@ public final class KeydirUpdater {
         return expired;
     }
 
-    /** Points a key at the copy that a merge made, if it still has the location {@code at}. Any thread. */
+    /** Repoints a key to a merge's copy of its record, if the key is still at location {@code at}. Thread-safe. */
     public void move(long high, int low, Key key, Location at, Segment copy, int offset) {
         boolean blob = refersToBlob(at) && blobs.addCopy(at, copy.handle(), offset);
         boolean moved = keydir.replace(high, low, key, at.segment, at.offset, copy.handle(), offset);

@@ -9,7 +9,9 @@ import io.stave.engine.read.ReadPath;
 import io.stave.engine.write.Write.Condition;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the expiry of a put, also if it is to keep that of the old value: {@link WriteOptions#keepExpiry()}. */
+/**
+ * Determines the expiry of a put, which may be inherited from the previous value ({@link WriteOptions#keepExpiry()}).
+ */
 public final class PutExpiry {
 
     private final ReadPath reads;
@@ -20,14 +22,14 @@ public final class PutExpiry {
         this.clock = clock;
     }
 
-    /** Writes a put on a condition; returns its version, or 0 if the condition did not hold. */
+    /** Performs a conditional put. Returns its version, or 0 if the condition failed. */
     public interface Put {
         long write(Condition condition, long expectedVersion, long expiry);
     }
 
     /**
-     * Runs {@code put} with its expiry. An unconditional put that keeps the expiry becomes a conditional one: it is
-     * written only if the key has not changed since its expiry was read, and tried again otherwise.
+     * Runs {@code put} with its expiry. An unconditional put that keeps the expiry becomes a compare-and-set loop,
+     * which retries if the key changes after its expiry was read.
      */
     public long write(KeyBytes key, Condition condition, long expectedVersion, WriteOptions how, Put put) {
         if (condition != Condition.ALWAYS || !how.keepExpiry()) {
@@ -46,8 +48,7 @@ public final class PutExpiry {
     /**
      * Returns the expiry of a put.
      *
-     * @param expectedVersion the version that the put is applied to; 0 if the key must be absent, or there is no
-     *     condition
+     * @param expectedVersion the version that the put replaces; 0 if the key must be absent or the put is unconditional
      */
     public long expiry(KeyBytes key, long expectedVersion, WriteOptions how) {
         if (how.keepExpiry() && expectedVersion != 0) {

@@ -11,18 +11,16 @@ import io.stave.engine.read.ObservedVersion;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One write on its way into a group: the record, the condition that it depends on, and the durability that it asks for.
- */
+/** A single write before it joins a group: its record, its condition and its requested durability. */
 public final class Write extends NewRecord {
 
-    /** What must hold for the write to be applied. */
+    /** The precondition of a write. */
     public enum Condition {
-        /** Nothing. */
+        /** Unconditional. */
         ALWAYS,
-        /** The key is there. */
+        /** The key must be present. */
         PRESENT,
-        /** The key has exactly the expected version; version 0 means that it is not there. */
+        /** The key must have the expected version, where 0 means absent. */
         VERSION
     }
 
@@ -30,12 +28,12 @@ public final class Write extends NewRecord {
     final long expectedVersion;
     final Durability durability;
 
-    // What is known of its key when the condition is decided.
+    // State used to evaluate the condition.
 
-    /** Whether the record of the key must be read before the condition can be decided. */
+    /** Whether the key's record must be read before the condition can be evaluated. */
     boolean toRead;
 
-    /** The record that was found; null if there was none, or it was not read yet. */
+    /** The record that was found, or null if there was none or it has not been read yet. */
     @Nullable
     ObservedVersion observed;
 
@@ -57,23 +55,23 @@ public final class Write extends NewRecord {
     }
 
     /**
-     * Checks a version that a write expects.
+     * Validates an expected version.
      *
      * @throws IllegalArgumentException if it is negative
      */
     public static void checkVersion(long expected) {
         if (expected < 0) {
-            throw new IllegalArgumentException("a version is never negative: " + expected);
+            throw new IllegalArgumentException("version must not be negative: " + expected);
         }
     }
 
-    /** The durability that write options ask for; where they do not say, that of the store. */
+    /** Returns the durability requested by the write options, falling back to the store's default. */
     public static Durability durability(WriteOptions how, Options options) {
         Durability asked = how.durability();
         return asked == null ? options.durability() : asked;
     }
 
-    /** A put; {@code value} is read from position to limit and left as it is. */
+    /** Creates a put. {@code value} is read from position to limit and is not modified. */
     public static Write put(
             KeyBytes key,
             Fingerprint fingerprint,
@@ -85,7 +83,7 @@ public final class Write extends NewRecord {
         return new Write(RecordFormat.PUT, condition, expectedVersion, key, fingerprint, value, expiry, durability);
     }
 
-    /** A put whose value lies in a blob; {@code reference} refers to it and is read as the value of {@link #put}. */
+    /** Creates a put of a blob, with the encoded {@code reference} as the record's value. */
     public static Write blob(
             KeyBytes key,
             Fingerprint fingerprint,
@@ -98,7 +96,6 @@ public final class Write extends NewRecord {
                 RecordFormat.BLOB, condition, expectedVersion, key, fingerprint, reference, expiry, durability);
     }
 
-    /** A delete. */
     public static Write delete(
             KeyBytes key, Fingerprint fingerprint, Condition condition, long expectedVersion, Durability durability) {
         return new Write(
@@ -112,7 +109,7 @@ public final class Write extends NewRecord {
                 durability);
     }
 
-    /** A condition of a batch: what would be written if it held, and is not. */
+    /** Creates a batch condition, which is evaluated like a conditional put but never written. */
     static Write condition(KeyBytes key, Fingerprint fingerprint, long expectedVersion, Durability durability) {
         return new Write(
                 RecordFormat.PUT,

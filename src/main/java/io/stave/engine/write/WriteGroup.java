@@ -8,17 +8,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests that share one append and at most one force, and end together. Reused for later requests when it has ended.
+ * Requests that share one append and at most one fsync, and complete together. Instances are recycled.
  *
- * <p>Guarded by the lock of the {@link WriteQueue} while it gathers. Then the leader commits it; until it has ended,
- * requests whose conditions depend on its records may still join those that wait for it.
+ * <p>Guarded by the {@link WriteQueue} lock while gathering. While the leader commits the group, requests whose
+ * conditions depend on its records can still join its waiters.
  */
 final class WriteGroup {
 
-    /** A group of more bytes takes longer to commit than to pass the lead on. */
-    private static final int SHORT = 64 * 1024;
+    /** Above this size, committing a group takes longer than handing off leadership. */
+    private static final int MAX_SHORT_BYTES = 64 * 1024;
 
-    /** An asynchronous write that waits for the end of the group, and its answer. */
+    /** An asynchronous write and the result that it completes with when the group finishes. */
     record AsyncWrite<R>(CompletableFuture<R> future, R answer, long bytes) {
         void complete(@Nullable RuntimeException failure) {
             if (failure == null) {
@@ -31,30 +31,30 @@ final class WriteGroup {
 
     GroupRecords records;
 
-    /** Whether the records are the copy that one large request has made, which it needs again if it is retried. */
+    /** Whether the records are one large request's own copy, which it needs again if it retries. */
     final boolean large;
 
     private boolean force;
     private long intervalNanos = Long.MAX_VALUE;
 
-    /** How many batches have joined. */
+    /** The number of batches in this group. */
     int batches;
 
-    // Allocated when needed: a write without a force is so short that each object counts.
+    // Allocated lazily: an unsynced write is so fast that every allocation counts.
     private List<Runnable> tasks = List.of();
     private List<AsyncWrite<?>> asyncWrites = List.of();
 
-    // A linked list of the requests whose threads wait.
+    // Linked list of the requests whose threads are blocked.
     private @Nullable WriteRequest firstWaiting;
     private @Nullable WriteRequest lastWaiting;
     private int waiting;
 
     // Written by the leader.
 
-    /** How long the force of the records took; 0 if there was none. */
+    /** The latency of this group's fsync, or 0 if there was none. */
     long forceNanos;
 
-    /** Whether the group took only microseconds, and a short one behind it will do so too. */
+    /** Whether this group took only microseconds, so that a short group after it will too. */
     boolean quick;
 
     WriteGroup(GroupRecords records, boolean large) {
@@ -62,7 +62,7 @@ final class WriteGroup {
         this.large = large;
     }
 
-    /** The group keeps the strongest durability that any of its requests asks for. */
+    /** Raises the group's durability to the strongest that any request needs. */
     void require(Durability durability) {
         if (durability.isSync()) {
             force = true;
@@ -71,17 +71,17 @@ final class WriteGroup {
         }
     }
 
-    /** Whether everything appended so far is to be forced with this group. */
+    /** Whether the log must be fsynced with this group. */
     boolean force() {
         return force;
     }
 
-    /** The shortest interval asked for, in nanoseconds; {@code Long.MAX_VALUE} if none was. */
+    /** The shortest requested sync interval in nanoseconds, or {@code Long.MAX_VALUE} if there is none. */
     long intervalNanos() {
         return intervalNanos;
     }
 
-    /** Run by the leader when the group is published and before the next one begins. */
+    /** Tasks that the leader runs after publishing this group and before starting the next. */
     List<Runnable> tasks() {
         return tasks;
     }
@@ -104,7 +104,7 @@ final class WriteGroup {
         return longer;
     }
 
-    /** Adds a request whose thread waits for the end of the group. */
+    /** Adds a request whose thread blocks until the group finishes. */
     void addWaiting(WriteRequest request) {
         if (lastWaiting == null) {
             firstWaiting = request;
@@ -115,7 +115,7 @@ final class WriteGroup {
         waiting++;
     }
 
-    /** How many threads wait. */
+    /** The number of blocked threads. */
     int waiting() {
         return waiting;
     }
@@ -126,7 +126,7 @@ final class WriteGroup {
         return firstWaiting;
     }
 
-    /** Returns the requests whose threads wait, followed by {@code others}. No request may join them any more. */
+    /** Returns the list of waiting requests, followed by {@code others}. No request may be added afterwards. */
     @Nullable
     WriteRequest waitingBefore(@Nullable WriteRequest others) {
         if (lastWaiting == null) {
@@ -136,9 +136,9 @@ final class WriteGroup {
         return firstWaiting;
     }
 
-    /** Makes a group that has ended ready for other requests. */
+    /** Resets a finished group for reuse. */
     void clear() {
-        records = records.emptied(); // first: there may be no memory
+        records = records.emptied(); // first, because it may run out of memory
         force = false;
         intervalNanos = Long.MAX_VALUE;
         batches = 0;
@@ -151,13 +151,12 @@ final class WriteGroup {
         quick = false;
     }
 
-    /** Whether nothing has joined it. */
     boolean isEmpty() {
         return records.count() == 0 && tasks.isEmpty() && waiting == 0 && asyncWrites.isEmpty();
     }
 
-    /** Whether committing will take only microseconds: nothing is forced or run, and there are few bytes. */
+    /** Whether the commit will take only microseconds: the group is small, with no fsync and no tasks. */
     boolean isShort() {
-        return !force && !records.hasBlob() && tasks.isEmpty() && records.bytes() <= SHORT;
+        return !force && !records.hasBlob() && tasks.isEmpty() && records.bytes() <= MAX_SHORT_BYTES;
     }
 }

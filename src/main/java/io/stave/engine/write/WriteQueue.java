@@ -20,44 +20,39 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where writers meet: assigns sequences, decides conditions, gathers records into groups, and has one writer commit
- * each group for all. RocksDB's write thread works in the same way.
+ * The group commit queue. Assigns sequence numbers, evaluates conditions, gathers records into groups, and has one
+ * writer commit each group on behalf of the rest, like RocksDB's write thread.
  *
  * <pre>
- *   writers ──join──▶ gathering ──taken by the leader──▶ committing ──append, force, publish──▶ keydir
+ *   writers ──join──▶ gathering ──taken by the leader──▶ committing ──append, fsync, publish──▶ keydir
  *                     under the lock                     by the leader alone, without the lock
  * </pre>
  *
- * <p><b>Who leads.</b> A writer that joins while nobody leads ({@link #led} is false) becomes the leader. It takes the
- * oldest group that waits, so that the next one gathers meanwhile, and commits it ({@link GroupCommit}). Then it ends
- * the group, wakes its writers, and makes the first writer of the next group the leader. A group of asynchronous writes
- * alone has no thread that waits, so the worker {@code stave-commit} leads it.
+ * <p><b>Leadership.</b> A writer that joins while there is no leader ({@link #hasLeader} is false) becomes the leader.
+ * It takes the oldest waiting group and commits it ({@link GroupCommit}) while the next one gathers. It then wakes the
+ * group's writers and hands leadership to the first writer of the next group. A group of only asynchronous writes has
+ * no waiting thread, so the {@code stave-commit} worker leads it.
  *
- * <p><b>Locking.</b> The lock guards the fields declared after it, the {@link GroupQueue} and the groups in it. It is
- * held to decide conditions and to copy records, never during I/O. The records of a group that was taken do not change
- * any more: the leader reads them without the lock, while others still decide conditions by them. What only the leader
- * uses, in {@link GroupCommit}, {@link ActiveLog} and {@link KeydirUpdater}, needs no lock: the lead is passed on under
- * this one, so each leader sees what the one before has written.
+ * <p><b>Locking.</b> The lock guards the fields declared after it, the {@link GroupQueue} and its groups. It is held to
+ * evaluate conditions and copy records, never during I/O. Once a group is taken its records are immutable, so the
+ * leader reads them without the lock while other threads evaluate conditions against them. Leader-only state in
+ * {@link GroupCommit}, {@link ActiveLog} and {@link KeydirUpdater} needs no lock of its own: leadership changes hands
+ * under this lock, so each leader sees its predecessor's writes.
  *
- * <p><b>Guarantees.</b> Groups are appended, forced and published one after the other, in the order of their sequences
- * (I1, I2). A writer returns only when its group has ended. If a group fails, those behind it fail too, for their
- * conditions may have counted on what was not applied. If the leader fails unexpectedly, the store stops and all who
- * wait get the failure ({@link #abdicate}, I8).
+ * <p><b>Guarantees.</b> Groups are appended, synced and published one at a time, in sequence order (I1, I2). A writer
+ * returns only when its group has finished. If a group fails, all queued groups fail too, because their conditions may
+ * depend on its writes. If the leader fails unexpectedly, the store stops and every waiter receives the failure
+ * ({@link #failAll}, I8).
  */
 public final class WriteQueue implements Barrier {
 
-    /** The most groups that a leader commits after its own one. */
-    private static final int MOST_FOR_OTHERS = 16;
+    /** The maximum number of groups that a leader commits after its own. */
+    private static final int MAX_EXTRA_GROUPS = 16;
 
-    /**
-     * How often a thread tries to get the lock before it sleeps: the lock is held for less time than it takes to fall
-     * asleep and be woken.
-     */
-    private static final int TRIES = 100;
+    /** Attempts to acquire the lock before parking. It is held for less time than parking and unparking take. */
+    private static final int LOCK_SPINS = 100;
 
-    /**
-     * Waiting without sleep pays only while there is a processor for each thread that waits, and one for the leader.
-     */
+    /** Spinning pays off only while there is a processor for each waiter and one for the leader. */
     private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
 
     private final GroupCommit groupCommit;
@@ -71,27 +66,27 @@ public final class WriteQueue implements Barrier {
     private final GroupQueue groups;
     private final AsyncWriteLimiter async;
 
-    // Yields, for the writers that were woken may need the leader's processor to come back.
+    // Yields while waiting, because the woken writers may need the leader's processor.
     private final CommitDelay commitDelay = new CommitDelay(NanoClock.SYSTEM, Thread::yield);
 
     private final Runnable asLeader = this::lead;
 
-    private boolean led;
+    private boolean hasLeader;
     private boolean closed;
     private long nextSequence;
 
     /**
-     * A queue in which nothing waits.
+     * Creates an empty queue.
      *
-     * @param groupLimit the most bytes of a group that is not a single request
-     * @param asyncLimit the most bytes of asynchronous writes under way
+     * @param groupLimit the maximum size in bytes of a group with more than one request
+     * @param asyncLimit the maximum bytes of asynchronous writes in flight
      */
     public WriteQueue(WriteContext store, GroupCommit groupCommit, int groupLimit, long asyncLimit, long nextSequence) {
         this.groupCommit = groupCommit;
         this.conditions = new Conditions(store.reads(), store.clock());
         this.health = store.health();
-        this.committer = store.worker("stave-commit", () -> Worker.NOT_BEFORE_WOKEN);
-        this.completer = store.worker("stave-complete", () -> Worker.NOT_BEFORE_WOKEN);
+        this.committer = store.worker("stave-commit", () -> Worker.UNTIL_WOKEN);
+        this.completer = store.worker("stave-complete", () -> Worker.UNTIL_WOKEN);
         this.groups = new GroupQueue(groupLimit);
         this.async = new AsyncWriteLimiter(asyncLimit, lock.newCondition(), completer, this::ensureOpen);
         this.nextSequence = nextSequence;
@@ -103,8 +98,8 @@ public final class WriteQueue implements Barrier {
     }
 
     /**
-     * Applies a request and returns its first sequence when it is as durable as it asks; 0 if a condition did not hold,
-     * or nothing was to be written.
+     * Applies a request and waits for its requested durability. Returns its first sequence, or 0 if a condition failed
+     * or there was nothing to write.
      */
     public long write(WriteRequest request) {
         boolean retried = false;
@@ -137,8 +132,8 @@ public final class WriteQueue implements Barrier {
             if (failure == null) {
                 return request.version();
             }
-            // A request that wrote nothing, a refusal or a barrier, is tried again: only writes of others have failed.
-            // So are, once, deletes that failed in one group with puts for want of space: puts are refused by now, and
+            // Retry a request that wrote nothing (a failed condition or a barrier), since only other writes failed.
+            // Also retry, once, deletes that ran out of space in a group with puts: puts are now rejected up front, and
             // deletes may use the reserve.
             boolean applied = request.sequences() > 0;
             boolean retry = request.onlyDeletes() && failure instanceof StoreFullException && !retried;
@@ -150,7 +145,7 @@ public final class WriteQueue implements Barrier {
     }
 
     /**
-     * Adds a write, copied, and returns a future of its version; see {@link #writeAsync(WriteRequest, Overflow,
+     * Copies a write into a group and returns a future of its version; see {@link #writeAsync(WriteRequest, Overflow,
      * Supplier)}.
      */
     public CompletableFuture<Long> writeAsync(Write write, Overflow overflow) {
@@ -159,15 +154,16 @@ public final class WriteQueue implements Barrier {
     }
 
     /**
-     * Copies a request into a group and returns a future. The worker {@code stave-complete} completes futures in the
-     * order of the requests, refusals included, with what {@code answer} returned when the request was decided.
+     * Copies a request into a group and returns a future of the result that {@code answer} supplies once the conditions
+     * are evaluated. The {@code stave-complete} worker completes futures in request order, including those with failed
+     * conditions.
      */
     public <R> CompletableFuture<R> writeAsync(WriteRequest request, Overflow overflow, Supplier<R> answer) {
-        // First: if there is no thread for one of them, the write must not join a group.
+        // Start both first: if a thread cannot be created, the write must not join a group.
         committer.start();
         completer.start();
         if (request.isLarge()) {
-            // Waits, or is refused, before memory is taken for the copy.
+            // Block or reject before allocating memory for the copy.
             lock();
             try {
                 awaitAsyncRoom(request, overflow);
@@ -186,7 +182,8 @@ public final class WriteQueue implements Barrier {
                     continue;
                 }
                 WriteGroup joined = request.join(groups);
-                WriteGroup group = joined == null ? groups.groupFor(0) : joined; // refusals are answered in order too
+                WriteGroup group =
+                        joined == null ? groups.groupFor(0) : joined; // failed conditions complete in order too
                 group.addAsync(new WriteGroup.AsyncWrite<>(future, answer.get(), request.bytes()));
                 async.acquire(request.bytes());
                 lead = claimLead();
@@ -200,12 +197,12 @@ public final class WriteQueue implements Barrier {
         }
     }
 
-    /** Returns once everything appended before is forced. */
+    /** Returns once everything appended before the call is fsynced. */
     public void force() {
         forceThen(() -> {});
     }
 
-    /** Forces everything, then runs {@code task} as {@link #atBarrier} does. */
+    /** Fsyncs the log, then runs {@code task} like {@link #atBarrier}. */
     public void forceThen(Runnable task) {
         write(WriteRequest.barrier(Durability.SYNC, task));
     }
@@ -219,7 +216,7 @@ public final class WriteQueue implements Barrier {
     public void atRest(Runnable task) {
         lock.lock();
         try {
-            while (led) {
+            while (hasLeader) {
                 idle.awaitUninterruptibly();
             }
             if (closed) {
@@ -231,18 +228,18 @@ public final class WriteQueue implements Barrier {
         }
     }
 
-    /** Whether the calling thread completes asynchronous writes, so that this is called by a callback of a future. */
+    /** Whether the caller is the thread that completes futures, and is therefore inside a future's callback. */
     public boolean inCallback() {
         return completer.isCurrentThread();
     }
 
-    /** Refuses new writes, and returns when all others have ended and their futures are completed. */
+    /** Rejects new writes, and waits until pending ones have finished and their futures are complete. */
     public void close() {
         lock.lock();
         try {
             closed = true;
             async.wakeAll();
-            while (led) {
+            while (hasLeader) {
                 idle.awaitUninterruptibly();
             }
         } finally {
@@ -252,7 +249,7 @@ public final class WriteQueue implements Barrier {
         completer.close();
     }
 
-    /** The largest sequence issued so far. */
+    /** The highest sequence assigned so far. */
     public long lastSequence() {
         lock.lock();
         try {
@@ -262,7 +259,7 @@ public final class WriteQueue implements Barrier {
         }
     }
 
-    /** Bytes of asynchronous writes that are not completed. */
+    /** Bytes of asynchronous writes in flight. */
     public long asyncBytes() {
         lock.lock();
         try {
@@ -273,7 +270,7 @@ public final class WriteQueue implements Barrier {
     }
 
     private void lock() {
-        for (int i = 0; i < TRIES && PROCESSORS > 1; i++) {
+        for (int i = 0; i < LOCK_SPINS && PROCESSORS > 1; i++) {
             if (lock.tryLock()) {
                 return;
             }
@@ -282,9 +279,9 @@ public final class WriteQueue implements Barrier {
         lock.lock();
     }
 
-    /** Does what needs no lock, before each attempt to join. */
+    /** Does the work that can be done outside the lock, before each attempt to join. */
     private void prepare(WriteRequest request) {
-        if (request.wantsMemory()) {
+        if (request.needsBuffer()) {
             GroupRecords spare;
             lock();
             try {
@@ -299,7 +296,7 @@ public final class WriteQueue implements Barrier {
 
     // ---- under the lock ----
 
-    /** Decides the conditions and assigns sequences; returns false if the request must read its keys again. */
+    /** Evaluates the conditions and assigns sequences. Returns false if the request must re-read its keys. */
     private boolean admit(WriteRequest request) {
         boolean decided = request.decide(conditions, groups, nextSequence);
         nextSequence += request.sequences();
@@ -307,8 +304,8 @@ public final class WriteQueue implements Barrier {
     }
 
     private boolean claimLead() {
-        boolean claimed = !led;
-        led = true;
+        boolean claimed = !hasLeader;
+        hasLeader = true;
         return claimed;
     }
 
@@ -332,26 +329,26 @@ public final class WriteQueue implements Barrier {
     // ---- the leader ----
 
     /**
-     * Commits the next group, and perhaps some behind it. The calling thread leads, and has passed the lead on when
-     * this returns. Whatever happens, all who wait are woken.
+     * Commits the next group, and possibly several more. The caller must be the leader and has given up leadership on
+     * return. All waiters are woken, even on failure.
      *
-     * <p>Passing the lead on costs more than committing a short group: the leader's data is in the cache of its
-     * processor, and the next leader may be asleep. So the leader goes on while groups are short. After a force it does
-     * not: the writers that were woken come back and share the next force.
+     * <p>A handoff costs more than committing a short group, because the leader's data is in its CPU cache and the
+     * successor may be parked. The leader therefore continues while groups are short. After an fsync it stops, so that
+     * the woken writers can return and share the next fsync.
      */
     private void lead() {
         try {
             int others = 0;
-            while (commitNext(others < MOST_FOR_OTHERS)) {
+            while (commitNext(others < MAX_EXTRA_GROUPS)) {
                 others++;
             }
         } catch (Throwable e) {
-            abdicate(e);
+            failAll(e);
         }
     }
 
-    /** Stops the store and ends all groups, because nobody knows what became of the one that was being committed. */
-    private void abdicate(Throwable cause) {
+    /** Stops the store and fails all groups, because the outcome of the one being committed is unknown. */
+    private void failAll(Throwable cause) {
         RuntimeException failure = health.stop(cause);
         WriteRequest ended = null;
         lock.lock();
@@ -361,7 +358,7 @@ public final class WriteQueue implements Barrier {
                 ended = end(group, failure, ended);
             }
             ended = endWaiting(failure, ended);
-            led = false;
+            hasLeader = false;
             idle.signalAll();
             async.wakeAll();
         } finally {
@@ -372,9 +369,7 @@ public final class WriteQueue implements Barrier {
         }
     }
 
-    /**
-     * Commits one group; returns whether the calling thread still leads, which is possible only if {@code mayKeepLead}.
-     */
+    /** Commits one group. Returns whether the caller is still the leader, which requires {@code mayKeepLead}. */
     private boolean commitNext(boolean mayKeepLead) {
         commitDelay.await();
         WriteGroup group = take();
@@ -393,7 +388,7 @@ public final class WriteQueue implements Barrier {
             }
             WriteGroup next = groups.next();
             if (groups.isEmpty()) {
-                led = false;
+                hasLeader = false;
                 idle.signalAll();
             } else if (next.firstWaiting() == null) {
                 leadInBackground = true;
@@ -406,7 +401,7 @@ public final class WriteQueue implements Barrier {
             lock.unlock();
         }
         if (successor != null) {
-            successor.appoint();
+            successor.makeLeader();
         }
         if (ended != null) {
             ended.endAll(failure);
@@ -418,8 +413,7 @@ public final class WriteQueue implements Barrier {
     }
 
     /**
-     * Ends a group, under the lock. Returns the requests whose threads are to be woken after it is released: those of
-     * the group, then {@code others}.
+     * Finishes a group under the lock. Returns the requests to wake after unlocking: the group's, then {@code others}.
      */
     private @Nullable WriteRequest end(
             WriteGroup group, @Nullable RuntimeException failure, @Nullable WriteRequest others) {
@@ -433,7 +427,7 @@ public final class WriteQueue implements Barrier {
         return ended;
     }
 
-    /** Ends all groups that wait to be committed, in the same way. */
+    /** Fails all queued groups, like {@link #end}. */
     private @Nullable WriteRequest endWaiting(RuntimeException failure, @Nullable WriteRequest others) {
         WriteRequest ended = others;
         while (!groups.isEmpty()) {
@@ -452,8 +446,8 @@ public final class WriteQueue implements Barrier {
     }
 
     /**
-     * Completes the writes of one group. Their bytes are released first, so that a caller who has seen a write complete
-     * does not find it counted as pending.
+     * Completes the futures of one group. Their bytes are released first, so that a caller never sees a completed write
+     * still counted as in flight.
      */
     private void complete(List<WriteGroup.AsyncWrite<?>> writes, @Nullable RuntimeException failure) {
         lock();

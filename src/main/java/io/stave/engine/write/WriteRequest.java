@@ -16,22 +16,19 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to the {@link WriteQueue} that is applied as a whole or not at all (I5): a batch, or a single write, which
- * is a batch of one. It belongs to one call and its thread, which waits here until the group has ended.
+ * An atomic request to the {@link WriteQueue} (I5): a batch, or a single write treated as a batch of one. It belongs to
+ * one call, whose thread blocks here until its group has finished.
  *
- * <p>Records are copied into the gathering group under the lock. Copying a large request would block others for too
- * long, so it is copied before, into memory that then becomes a group of its own; under the lock only the sequences are
- * filled in.
+ * <p>Records are normally copied into the gathering group under the lock. A large request would hold the lock too long,
+ * so it is copied beforehand into a buffer that becomes a group of its own, and only its sequences are filled in under
+ * the lock.
  */
 public final class WriteRequest {
 
-    /** A request of more bytes becomes a group of its own. */
+    /** A request above this size becomes a group of its own. */
     public static final int LARGE = GroupRecords.CAPACITY / 4;
 
-    /**
-     * How often a thread checks whether an unforced group has ended before it sleeps: about as long as such a group
-     * takes.
-     */
+    /** Spins before parking: about as long as an unsynced group takes to commit. */
     private static final int SPINS = 500;
 
     private final Durability durability;
@@ -40,12 +37,12 @@ public final class WriteRequest {
     private final List<Write> writes;
     private final List<Write> conditions;
 
-    /** Run by the leader after the group is published; only a barrier has one. */
+    /** Run by the leader after the group is published. Set only for barriers. */
     private final @Nullable Runnable task;
 
     private final boolean ofBatch;
 
-    /** The batch that is still to be turned into writes and conditions. */
+    /** The batch, until it has been converted into writes and conditions. */
     private @Nullable Translation batch;
 
     private boolean onlyDeletes = true;
@@ -53,25 +50,25 @@ public final class WriteRequest {
     /** The records of a large request. */
     private @Nullable GroupRecords copied;
 
-    // What was decided under the lock.
+    // The outcome, determined under the lock.
     private long firstSequence;
     private boolean absent;
     private @Nullable WriteGroup dependsOn;
     private int failedCondition = BatchResult.NONE;
 
-    /** What the thread of the request is to do. */
+    /** What the request's thread should do next. */
     private enum State {
         WAIT,
         LEAD,
         RETURN
     }
 
-    // Set when the request joins those that wait for a group, and when that has ended.
+    // Set when the request starts waiting for a group, and when that group finishes.
     private @Nullable Thread thread;
     private volatile State state = State.WAIT;
     private @Nullable RuntimeException failure;
 
-    /** The next request that waits for the same group. */
+    /** The next request waiting for the same group. */
     @Nullable
     WriteRequest next;
 
@@ -93,7 +90,6 @@ public final class WriteRequest {
         this.task = task;
     }
 
-    /** A single write. */
     static WriteRequest of(Write write) {
         List<Write> writes = List.of(write);
         List<Write> conditions = write.condition == Write.Condition.ALWAYS ? List.of() : writes;
@@ -103,7 +99,7 @@ public final class WriteRequest {
         return request;
     }
 
-    /** A batch. Times to live begin now for all of its records, so that equal ones expire together. */
+    /** Creates a request for a batch. All its times to live start now, so equal ones expire together. */
     public static WriteRequest of(Batch batch, ReadPath reads, ExpiryClock clock, Durability durability) {
         return new WriteRequest(
                 durability,
@@ -115,24 +111,26 @@ public final class WriteRequest {
                 null);
     }
 
-    /** Writes nothing: makes all earlier writes as durable as {@code durability} asks, then runs {@code task}. */
+    /**
+     * Creates a request that writes nothing, gives all earlier writes the given durability, and then runs {@code task}.
+     */
     static WriteRequest barrier(Durability durability, Runnable task) {
         return new WriteRequest(durability, 0, 0, List.of(), List.of(), null, task);
     }
 
-    /** The answer to the caller of a batch. */
+    /** Returns the result of a batch request. */
     public BatchResult result() {
         boolean applied = failedCondition == BatchResult.NONE;
         return new BatchResult(applied, failedCondition, version(), applied ? count : 0);
     }
 
-    /** The bytes of the records and conditions. */
+    /** The total size of the records and conditions. */
     int bytes() {
         return bytes;
     }
 
     /**
-     * Whether all records are deletes, which may use the disk space that puts have to leave. Valid when the request is
+     * Whether all records are deletes, which may use disk space that is closed to puts. Valid once the request is
      * prepared.
      */
     public boolean onlyDeletes() {
@@ -146,12 +144,12 @@ public final class WriteRequest {
 
     // ---- before the lock
 
-    /** Whether the request still needs memory for that copy. */
-    boolean wantsMemory() {
+    /** Whether a large request still needs a buffer for its copy. */
+    boolean needsBuffer() {
         return copied == null && isLarge();
     }
 
-    /** Copies the records of a large request; throws if there is no memory for them. */
+    /** Copies the records of a large request. Throws if memory runs out. */
     void copyTo(GroupRecords memory) {
         memory.reserve(bytes, count);
         copied = memory;
@@ -160,7 +158,7 @@ public final class WriteRequest {
         }
     }
 
-    /** Does the rest of what needs no lock, before each attempt: reads the keys that the conditions are about. */
+    /** Reads the keys that the conditions refer to. Called outside the lock before each attempt. */
     void prepare(Conditions decisions) {
         if (batch != null) {
             batch.translate(this);
@@ -175,7 +173,7 @@ public final class WriteRequest {
         if (copied == null) {
             writes.add(write);
         } else {
-            // The sequence is filled in when it joins.
+            // The sequence is filled in when the request joins.
             copied.add(write, 1, copied.count() < count - 1);
         }
     }
@@ -183,11 +181,11 @@ public final class WriteRequest {
     // ---- under the lock
 
     /**
-     * Decides the conditions against one state, and if they hold assigns the sequences from {@code first} on. Returns
-     * false if a key has changed since it was read, so that the request must be prepared again.
+     * Evaluates the conditions against a single state and, if they hold, assigns sequences starting at {@code first}.
+     * Returns false if a key has changed since it was read, in which case the request must be prepared again.
      *
-     * <p>A refusal names the first condition that does not hold, so it also rests on those before that one. To rest on
-     * the newest of several groups is to rest on all of them, because a group that fails takes those behind it along.
+     * <p>A failure reports the first condition that does not hold, so it also depends on the earlier ones. Depending on
+     * the newest of several groups covers them all, because a failed group fails every later one.
      */
     boolean decide(Conditions decisions, GroupQueue groups, long first) {
         boolean again = false;
@@ -197,7 +195,7 @@ public final class WriteRequest {
         failedCondition = BatchResult.NONE;
         decisions.begin();
         for (int i = 0; i < conditions.size() && failedCondition == BatchResult.NONE; i++) {
-            Conditions.Decision decision = decisions.judge(conditions.get(i), groups);
+            Conditions.Decision decision = decisions.evaluate(conditions.get(i), groups);
             dependsOn = newer(dependsOn, decision.dependsOn());
             absent |= decision.absent();
             if (decision.again()) {
@@ -217,7 +215,7 @@ public final class WriteRequest {
         return one.records.lastSequence() < other.records.lastSequence() ? other : one;
     }
 
-    /** The number of sequences taken: one for each record, or none if the request is not applied. */
+    /** The number of sequences consumed: one per record, or none if the request is not applied. */
     int sequences() {
         return firstSequence == 0 ? 0 : count;
     }
@@ -227,15 +225,15 @@ public final class WriteRequest {
         return absent ? 0 : firstSequence;
     }
 
-    /** The newest group with a pending record that the decision rests on, or null. */
+    /** The newest group with a pending record that the outcome depends on, or null. */
     @Nullable
     WriteGroup dependsOn() {
         return dependsOn;
     }
 
     /**
-     * Joins a group and returns it, or null if there is nothing to write or run. If there is no memory for the records,
-     * the request has not joined.
+     * Joins a group and returns it, or returns null if there is nothing to write or run. If memory runs out, the
+     * request has not joined.
      */
     @Nullable
     WriteGroup join(GroupQueue groups) {
@@ -261,10 +259,10 @@ public final class WriteRequest {
         return group;
     }
 
-    /** Registers the calling thread, which is about to {@link #await} the end of this group. */
+    /** Registers the calling thread as a waiter of the group, before it calls {@link #await}. */
     void awaits(WriteGroup group) {
         thread = Thread.currentThread();
-        if (state != State.WAIT) { // only in a retry; a volatile write costs more than a read
+        if (state != State.WAIT) { // only on a retry; a volatile write costs more than a read
             state = State.WAIT;
         }
         next = null;
@@ -274,11 +272,11 @@ public final class WriteRequest {
     // ---- waiting
 
     /**
-     * Waits until the group has ended, and runs {@code lead} if this thread is made the leader meanwhile. Returns why
-     * the group was not applied, or null. An interrupt does not end the wait, because the caller must learn what became
-     * of the write (I13); the flag is set again afterwards.
+     * Waits for the group to finish, running {@code lead} if this thread becomes the leader. Returns the group's
+     * failure, or null. The wait is uninterruptible because the caller must learn the outcome of its write (I13); the
+     * interrupt flag is restored afterwards.
      *
-     * @param spin whether to stay awake for the microseconds that an unforced group takes
+     * @param spin whether to spin for the few microseconds that an unsynced group takes
      */
     @Nullable
     RuntimeException await(Runnable lead, boolean spin) {
@@ -303,14 +301,14 @@ public final class WriteRequest {
     }
 
     /** Makes the waiting thread the leader. */
-    void appoint() {
+    void makeLeader() {
         wake(State.LEAD);
     }
 
-    /** Ends this request and all behind it; {@code why} says why nothing was applied, or is null. */
+    /** Wakes this request and all that follow it in the list. {@code why} is the failure, or null on success. */
     void endAll(@Nullable RuntimeException why) {
         for (WriteRequest each = this; each != null; ) {
-            WriteRequest behind = each.next; // first: a thread that returns may come back with the same request
+            WriteRequest behind = each.next; // read first: a woken thread may retry with the same request
             each.failure = why;
             each.wake(State.RETURN);
             each = behind;
@@ -325,7 +323,7 @@ public final class WriteRequest {
         }
     }
 
-    /** Turns the entries of a batch into records and conditions. */
+    /** Converts the entries of a batch into writes and conditions. */
     private record Translation(Batch batch, ReadPath reads, ExpiryClock clock, long now) {
 
         void translate(WriteRequest request) {

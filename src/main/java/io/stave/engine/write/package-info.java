@@ -1,11 +1,10 @@
 /**
- * Puts, deletes and batches, from the call to the keydir.
+ * The write path for puts, deletes and batches, from the API call to the keydir.
  *
- * <p>To follow one, read {@link io.stave.engine.write.WriteRequest} (what the caller brings),
- * {@link io.stave.engine.write.WriteQueue} (who waits for whom), {@link io.stave.engine.write.WriteGroup},
- * {@link io.stave.engine.write.GroupCommit} (append, force, publish) and {@link io.stave.engine.write.KeydirUpdater}.
- * The package {@code io.stave.engine.log} appends and forces. {@link io.stave.engine.write.Conditions} is for writes
- * that ask for a version.
+ * <p>To follow a write, read {@link io.stave.engine.write.WriteRequest} (the caller's request),
+ * {@link io.stave.engine.write.WriteQueue} (group commit), {@link io.stave.engine.write.WriteGroup},
+ * {@link io.stave.engine.write.GroupCommit} (append, fsync, publish) and {@link io.stave.engine.write.KeydirUpdater}.
+ * {@link io.stave.engine.write.Conditions} evaluates conditional writes, and {@code io.stave.engine.log} does the I/O.
  */
 @NullMarked
 package io.stave.engine.write;

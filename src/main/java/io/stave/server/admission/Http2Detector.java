@@ -12,30 +12,29 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at the first bytes of a connection without TLS, for clients of gRPC begin with HTTP/2 there. Vert.x can tell
- * the two apart too, but then knows of a connection only when its first request is whole, which is too late for the
- * limits on slow clients, and changes to HTTP/2 with clients of HTTP/1.1 that offer it. This keeps HTTP/1.1 as it is
- * where Vert.x knows nothing else.
+ * Detects HTTP/2, as used by gRPC clients, from the first bytes of a plaintext connection. Vert.x can do this too, but
+ * then it reports a connection only after its first complete request, too late for the slow-client limits, and it
+ * upgrades HTTP/1.1 clients that offer h2c. With this handler, HTTP/1.1 behaves as if HTTP/2 were disabled.
  */
 final class Http2Detector extends ChannelInboundHandlerAdapter {
 
-    /** What connections of HTTP/2 begin with, and no method of HTTP/1.1 does. */
-    private static final byte[] BEGINNING = {'P', 'R', 'I'};
+    /** The start of the HTTP/2 preface, which no HTTP/1.1 method shares. */
+    private static final byte[] PREFACE_START = {'P', 'R', 'I'};
 
-    /** So many bytes come in any case: the whole preface, and the head of a frame with settings. */
+    /** A client always sends the full preface and the header of a SETTINGS frame. */
     private static final int PREFACE_LENGTH = 24;
 
-    private static final int HEAD_LENGTH = 9;
-    private static final int LONGEST_SETTINGS = 1 << 10;
+    private static final int FRAME_HEADER_LENGTH = 9;
+    private static final int MAX_SETTINGS_LENGTH = 1 << 10;
 
-    private static final int SECONDS = 20;
+    private static final int TIMEOUT_SECONDS = 20;
 
     private @Nullable ByteBuf seen;
     private @Nullable Future<?> timeout;
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        timeout = context.executor().schedule(() -> context.close(), SECONDS, TimeUnit.SECONDS);
+        timeout = context.executor().schedule(() -> context.close(), TIMEOUT_SECONDS, TimeUnit.SECONDS);
         context.fireChannelActive();
     }
 
@@ -60,10 +59,10 @@ final class Http2Detector extends ChannelInboundHandlerAdapter {
             bytes = all;
             seen = null;
         }
-        int length = Math.min(bytes.readableBytes(), BEGINNING.length);
+        int length = Math.min(bytes.readableBytes(), PREFACE_START.length);
         boolean http2 = true;
         for (int i = 0; i < length; i++) {
-            http2 &= bytes.getByte(bytes.readerIndex() + i) == BEGINNING[i];
+            http2 &= bytes.getByte(bytes.readerIndex() + i) == PREFACE_START[i];
         }
         if (http2 && !hasSettings(bytes)) {
             seen = bytes;
@@ -78,16 +77,19 @@ final class Http2Detector extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Whether the settings of the client are there, with which Vert.x takes note of a connection of HTTP/2. */
+    /** Whether the client's SETTINGS frame has arrived, upon which Vert.x registers an HTTP/2 connection. */
     private static boolean hasSettings(ByteBuf bytes) {
-        if (bytes.readableBytes() < PREFACE_LENGTH + HEAD_LENGTH) {
+        if (bytes.readableBytes() < PREFACE_LENGTH + FRAME_HEADER_LENGTH) {
             return false;
         }
         int length = bytes.getUnsignedMedium(bytes.readerIndex() + PREFACE_LENGTH);
-        return length > LONGEST_SETTINGS || bytes.readableBytes() >= PREFACE_LENGTH + HEAD_LENGTH + length;
+        return length > MAX_SETTINGS_LENGTH || bytes.readableBytes() >= PREFACE_LENGTH + FRAME_HEADER_LENGTH + length;
     }
 
-    /** Has Vert.x prepare for HTTP/1.1, which it does at the first request; it gets one that goes no further. */
+    /**
+     * Makes Vert.x set up HTTP/1.1, which it does on the first request, by sending a dummy request that is then
+     * dropped.
+     */
     private static void beginHttp1(ChannelHandlerContext context, ByteBuf first) {
         context.fireChannelRead(first);
         ChannelPipeline pipeline = context.pipeline();

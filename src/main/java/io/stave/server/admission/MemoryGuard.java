@@ -32,32 +32,32 @@ import javax.management.openmbean.CompositeData;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes all connections when the memory is nearly used up, whatever they hold that nobody has counted. Ends the
- * process when lack of memory has left a server that answers nobody, and cannot even be stopped: whoever watches it
- * starts it again. Most failures of this kind pass, as they are those of one request; this one looks for those that
- * stay: no memory at all for some seconds, or an event loop that has ended.
+ * A watchdog for heap exhaustion. When the heap is nearly full it closes all connections, to free memory that escaped
+ * accounting. Most out-of-memory errors fail only one request, but if allocation keeps failing for several seconds or
+ * an event loop has died, the server can neither respond nor stop. The watchdog then halts the process so that a
+ * supervisor can restart it.
  */
 public final class MemoryGuard implements Runnable {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** The exit code that Java itself has for this with {@code -XX:+ExitOnOutOfMemoryError}. */
+    /** The JVM's own exit code for {@code -XX:+ExitOnOutOfMemoryError}. */
     private static final int EXIT_CODE = 3;
 
-    /** For so many seconds there may be no memory. */
-    private static final int PATIENCE = 5;
+    /** How long allocation may keep failing. */
+    private static final int MAX_SECONDS_WITHOUT_MEMORY = 5;
 
-    private static final int LITTLE = 64 << 10;
+    private static final int PROBE_BYTES = 64 << 10;
 
-    /** What the JVM calls a collection that leaves no garbage. */
-    private static final String WHOLE_HEAP = "end of major GC";
+    /** The JVM's name for a full collection. */
+    private static final String FULL_GC_ACTION = "end of major GC";
 
-    /** This part of the heap is never needed, unless connections hold what is not counted. */
-    private static final double FULL = 0.8;
+    /** Heap usage exceeds this fraction only if connections hold unaccounted memory. */
+    private static final double FULL_HEAP_RATIO = 0.8;
 
-    /** Ready to be written, for that takes no memory. */
-    private static final byte[] LAST_WORDS =
-            "stave: there is no memory left to go on with; start it with more, as -Xmx1g\n".getBytes(UTF_8);
+    /** Encoded in advance, so that writing it allocates nothing. */
+    private static final byte[] EXIT_MESSAGE =
+            "stave: there is no memory left to continue; restart with a larger heap, such as -Xmx1g\n".getBytes(UTF_8);
 
     private static final FileOutputStream ERRORS = new FileOutputStream(FileDescriptor.err);
 
@@ -66,25 +66,25 @@ public final class MemoryGuard implements Runnable {
     private final BooleanSupplier stopping;
     private final IntSupplier closer;
 
-    /** Whether a collection of the whole heap has left little free since this was looked at. */
+    /** Whether a full collection has left little free memory since the last check. */
     private volatile boolean isFull;
 
     private final NotificationListener collections = (notification, unused) -> {
         if (notification.getUserData() instanceof CompositeData data) {
             GarbageCollectionNotificationInfo info = GarbageCollectionNotificationInfo.from(data);
-            isFull |= info.getGcAction().equals(WHOLE_HEAP) && isFull(info.getGcInfo());
+            isFull |= info.getGcAction().equals(FULL_GC_ACTION) && isFull(info.getGcInfo());
         }
     };
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    /** A field, so that the memory is really asked for. */
+    /** A field, so that the allocation is not optimized away. */
     private volatile byte @Nullable [] probe;
 
     /**
-     * Creates it.
+     * Creates the watchdog.
      *
-     * @param stopping whether event loops may end
-     * @param closer closes connections, and returns how many there were
+     * @param stopping whether the event loops are expected to end
+     * @param closer closes connections and returns how many
      */
     public MemoryGuard(Vertx vertx, BooleanSupplier stopping, IntSupplier closer) {
         this.stopping = stopping;
@@ -111,9 +111,9 @@ public final class MemoryGuard implements Runnable {
                 without = hasMemory() ? 0 : without + 1;
                 if (isFull) {
                     isFull = false;
-                    relieve();
+                    shedConnections();
                 }
-                if (without > PATIENCE || hasLostLoop()) {
+                if (without > MAX_SECONDS_WITHOUT_MEMORY || hasLostLoop()) {
                     end();
                 }
             }
@@ -130,25 +130,24 @@ public final class MemoryGuard implements Runnable {
             MemoryUsage after = collection.getMemoryUsageAfterGc().get(pool.getName());
             used += after == null || pool.getType() != MemoryType.HEAP ? 0 : after.getUsed();
         }
-        return used > FULL * HeapBudget.heap();
+        return used > FULL_HEAP_RATIO * HeapBudget.heap();
     }
 
-    private void relieve() {
+    private void shedConnections() {
         try {
             int count = closer.getAsInt();
             LOG.log(
                     Level.WARNING,
                     "the memory was nearly used up, and " + (count == 0 ? "no" : count)
-                            + " connections were closed; with a larger heap, as "
-                            + "-Xmx1g, there is space for more");
+                            + " connections were closed; a larger heap, such as -Xmx1g, allows more");
         } catch (OutOfMemoryError e) {
-            isFull = true; // and it is tried again
+            isFull = true; // retry on the next check
         }
     }
 
     private boolean hasMemory() {
         try {
-            probe = new byte[LITTLE];
+            probe = new byte[PROBE_BYTES];
             probe = null;
             return true;
         } catch (OutOfMemoryError e) {
@@ -167,9 +166,9 @@ public final class MemoryGuard implements Runnable {
 
     private static void end() {
         try {
-            ERRORS.write(LAST_WORDS);
+            ERRORS.write(EXIT_MESSAGE);
         } catch (IOException e) {
-            // Nobody reads them.
+            // Standard error is closed.
         } finally {
             Runtime.getRuntime().halt(EXIT_CODE);
         }
@@ -181,7 +180,7 @@ public final class MemoryGuard implements Runnable {
             try {
                 emitter.removeNotificationListener(collections);
             } catch (ListenerNotFoundException e) {
-                // There is nothing to end.
+                // Already removed.
             }
         }
     }

@@ -4,35 +4,35 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
-import io.stave.server.util.SparePlace;
+import io.stave.server.util.ProbeSlot;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that was taken: since when, and for one of HTTP also when either side has said something last. */
+/** An admitted connection, with its age and, for HTTP, the time of its last activity. */
 final class OpenConnection extends ChannelDuplexHandler {
 
-    /** Who was heard so recently may be about to send a request. */
-    private static final long SILENCE = TimeUnit.SECONDS.toNanos(1);
+    /** A client that was active this recently may be about to send a request. */
+    private static final long IDLE_ALLOWANCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** For so long a request may take without a word of either side, while others want to come in. */
-    private static final long PATIENCE = TimeUnit.SECONDS.toNanos(10);
+    /** How long a request may go without traffic while other clients wait for a slot. */
+    private static final long BUSY_ALLOWANCE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     final Channel channel;
     final boolean isHttp;
 
-    /** Null for a usual place. */
-    final @Nullable SparePlace spare;
+    /** Null for a regular slot. */
+    final @Nullable ProbeSlot spare;
 
     private final long since = System.nanoTime();
-    private volatile long heard = since;
+    private volatile long lastActivity = since;
 
-    /** Whether the last word was the server's, or none was said. */
+    /** Whether the server sent last, or nothing has been sent. */
     private volatile boolean isIdle = true;
 
     OpenConnection(Channel channel, boolean isHttp, boolean isSpare) {
         this.channel = channel;
         this.isHttp = isHttp;
-        this.spare = isSpare ? SparePlace.give(channel) : null;
+        this.spare = isSpare ? ProbeSlot.assign(channel) : null;
         if (isHttp || isSpare) {
             channel.pipeline().addLast(this);
         }
@@ -53,37 +53,37 @@ final class OpenConnection extends ChannelDuplexHandler {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         isIdle = false;
-        heard = System.nanoTime();
+        lastActivity = System.nanoTime();
         context.fireChannelRead(message);
     }
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
         isIdle = true;
-        heard = System.nanoTime();
+        lastActivity = System.nanoTime();
         waitForClient();
         context.write(message, promise);
     }
 
-    /** {@return for how many nanoseconds it has been there} */
+    /** {@return the connection's age in nanoseconds} */
     long age(long now) {
         return now - since;
     }
 
-    /** {@return for how many nanoseconds longer it has been silent than it may while others want to come in} */
+    /** {@return the nanoseconds by which its silence exceeds the allowance that applies at the connection limit} */
     long overdue(long now) {
-        return now - heard - (isIdle ? SILENCE : PATIENCE);
+        return now - lastActivity - (isIdle ? IDLE_ALLOWANCE_NANOS : BUSY_ALLOWANCE_NANOS);
     }
 
-    /** Closes it if another one may have its spare place; what has come meanwhile is read before that. */
-    void giveUpPlace() {
-        SparePlace place = spare;
-        if (place != null && place.isOver()) {
-            // A task that is due at once would run before the event loop looks at its sockets.
+    /** Closes the connection if its spare slot has expired, after reading any data that has arrived. */
+    void releaseExpiredSlot() {
+        ProbeSlot place = spare;
+        if (place != null && place.isExpired()) {
+            // A task with no delay would run before the event loop polls its sockets.
             var unused = channel.eventLoop()
                     .schedule(
                             () -> {
-                                if (place.isOver()) {
+                                if (place.isExpired()) {
                                     channel.unsafe().close(channel.voidPromise());
                                 }
                             },
@@ -92,7 +92,7 @@ final class OpenConnection extends ChannelDuplexHandler {
         }
     }
 
-    /** HTTP would first wait until all was sent, and those who read nothing would stay. */
+    /** Bypasses the HTTP handlers, which would wait to flush and so never close a client that does not read. */
     void closeNow() {
         channel.eventLoop().execute(() -> channel.unsafe().close(channel.voidPromise()));
     }

@@ -1,4 +1,4 @@
-/** Which connections the server takes, and which it closes when there is no place or no memory for all. */
+/** Admission control: which connections the server accepts, and which it closes when slots or memory run out. */
 @NullMarked
 package io.stave.server.admission;
 

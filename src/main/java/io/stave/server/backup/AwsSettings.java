@@ -31,24 +31,24 @@ import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.utils.SystemSetting;
 
 /**
- * What the environment and the files in {@code ~/.aws} say. What works with the command line of AWS works here, though
- * the machine is not asked for a role without being told to: on most there is nobody to answer.
+ * AWS settings from the environment and {@code ~/.aws}. A setup that works with the AWS CLI works here, except that the
+ * instance metadata service is queried only on request, since most machines have none.
  */
 final class AwsSettings {
 
-    /** No file. */
-    private static final String NONE = "/nonexistent";
+    /** A path that does not exist. */
+    private static final String NO_FILE = "/nonexistent";
 
     private final Map<String, String> environment;
     private final Optional<Path> credentials;
     private final Optional<Path> configuration;
 
-    /** The settings that count of those in the files. */
+    /** The active profile. */
     private final String profile;
 
     AwsSettings(Map<String, String> environment) {
         this.environment = environment;
-        synchronized (AwsSettings.class) { // for withoutFiles() changes where they are
+        synchronized (AwsSettings.class) { // withoutFiles() temporarily changes these locations
             this.credentials = ProfileFileLocation.credentialsFileLocation();
             this.configuration = ProfileFileLocation.configurationFileLocation();
         }
@@ -62,9 +62,9 @@ final class AwsSettings {
     }
 
     /**
-     * Reads the files, which may change while a backup is made.
+     * Reads the profile files, which may change during a backup.
      *
-     * @throws BackupException if one is not in the form that all programs for AWS read
+     * @throws BackupException if one is malformed
      */
     ProfileFile files() {
         ProfileFile.Aggregator files = ProfileFile.aggregator();
@@ -74,15 +74,15 @@ final class AwsSettings {
     }
 
     /**
-     * Builds a client that is given these files. It would read them itself too, whatever it is given, and fail if there
-     * is a byte-order mark.
+     * Builds a client while the profile files are hidden from the SDK. It would otherwise read them itself, even when
+     * given their content, and fail on a byte-order mark.
      */
     static <T> T withoutFiles(Supplier<T> build) {
         synchronized (AwsSettings.class) {
             Map<String, Optional<String>> before = new HashMap<>();
             for (SystemSetting file : List.of(
                     ProfileFileSystemSetting.AWS_CONFIG_FILE, ProfileFileSystemSetting.AWS_SHARED_CREDENTIALS_FILE)) {
-                before.put(file.property(), Optional.ofNullable(System.setProperty(file.property(), NONE)));
+                before.put(file.property(), Optional.ofNullable(System.setProperty(file.property(), NO_FILE)));
             }
             try {
                 return build.get();
@@ -99,13 +99,13 @@ final class AwsSettings {
         } catch (IllegalArgumentException | IOException e) {
             throw new BackupException(
                     Reason.REFUSED,
-                    "cannot read " + file + " (" + e.getMessage() + "); it begins with [default] and has lines like "
-                            + "aws_access_key_id = …",
+                    "cannot read " + file + " (" + e.getMessage()
+                            + "); it should start with [default] and have lines like " + "aws_access_key_id = …",
                     e);
         }
     }
 
-    /** Where servers are that are not Amazon's; null for those of Amazon. */
+    /** The endpoint of an S3-compatible server, or null for Amazon. */
     @Nullable
     URI endpoint() {
         return AwsClientEndpointProvider.builder()
@@ -118,7 +118,7 @@ final class AwsSettings {
                 .orElse(null);
     }
 
-    /** Whether a bucket has to be in the name of the host, or in the path; empty if the files leave that open. */
+    /** Whether to use path-style rather than virtual-host addressing; empty if the profile does not say. */
     Optional<Boolean> pathStyle() {
         return files().profile(profile)
                 .flatMap(settings -> settings.property("s3.addressing_style"))
@@ -126,7 +126,7 @@ final class AwsSettings {
                 .map("path"::equals);
     }
 
-    /** Not the client's own way, which asks the machine over the network. */
+    /** Avoids the SDK's default chain, which queries the instance metadata service. */
     Region region() {
         String usual = environment.get("AWS_DEFAULT_REGION");
         try {
@@ -136,11 +136,11 @@ final class AwsSettings {
                             new AwsProfileRegionProvider(this::files, profile))
                     .getRegion();
         } catch (SdkClientException e) {
-            return Region.US_EAST_1; // from there Amazon says where a bucket is, and others have none
+            return Region.US_EAST_1; // Amazon redirects to the bucket's region, and other servers have no regions
         }
     }
 
-    /** With whether they are those of the machine or container, which are asked over the network for them. */
+    /** With {@code role}, fetches the container's or instance's credentials over the network. */
     AwsCredentialsProvider credentials(boolean role) {
         if (role) {
             return AwsCredentialsProviderChain.of(
@@ -151,7 +151,7 @@ final class AwsSettings {
                 EnvironmentVariableCredentialsProvider.create(),
                 WebIdentityTokenFileCredentialsProvider.create(),
                 ofFiles(),
-                ContainerCredentialsProvider.create()); // asks nobody unless variables say whom
+                ContainerCredentialsProvider.create()); // makes no request unless its variables are set
     }
 
     private ProfileCredentialsProvider ofFiles() {
@@ -161,8 +161,8 @@ final class AwsSettings {
                 .build();
     }
 
-    /** {@return why there are no credentials, where the files should have some, for people} */
-    String complaint() {
+    /** {@return a message suffix that explains why the profile files yield no credentials} */
+    String missingCredentialsHint() {
         if (files().profile(profile).isEmpty()) {
             return files().profiles().isEmpty() ? "" : "; ~/.aws has no profile '" + profile + "'";
         }
@@ -170,7 +170,7 @@ final class AwsSettings {
             Object unused = provider.resolveCredentials();
             return "";
         } catch (RuntimeException e) {
-            return "; the profile '" + profile + "' gives none: "
+            return "; the profile '" + profile + "' provides none: "
                     + String.valueOf(e.getMessage()).replaceFirst(": ProfileFile\\(.*", "");
         }
     }

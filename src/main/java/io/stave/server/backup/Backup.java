@@ -20,16 +20,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a backup consists of. It is a JSON document whose name has its checksum. Names may be added to it; a release
- * that does not know them passes over them.
+ * The manifest of a backup: a JSON document whose name includes its checksum. Fields may be added, since older releases
+ * ignore unknown ones.
  *
- * @param time the data has all that was acknowledged before
- * @param server which server or cluster it comes from: eight hexadecimal digits
- * @param node which machine
- * @param release the release of Stave that has written it
+ * @param time the backup contains every write acknowledged before this time
+ * @param server the id of the server or cluster: eight hexadecimal digits
+ * @param node the node that made the backup
+ * @param release the Stave release that wrote it
  * @param version the last version in the data
- * @param keep how long it is kept; zero until somebody deletes it
- * @param shards the shards of a cluster whose nodes have stored one part each; none if all data is in one store
+ * @param keep the retention period; zero to keep it until deleted
+ * @param shards the shards of a sharded cluster, each uploaded by one node; empty for a single store
  */
 public record Backup(
         Instant time,
@@ -41,15 +41,15 @@ public record Backup(
         List<StoredFile> files,
         List<StoredShard> shards) {
 
-    /** What there is: when, whose, and the checksum of the document. */
+    /** A backup id: time, server id and manifest checksum. */
     static final Pattern ID = Pattern.compile("\\d{8}T\\d{9}Z-[0-9a-f]{8}-[0-9a-f]{16}");
 
     private static final JsonFactory JSON = new JsonFactory();
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmssSSS'Z'").withZone(ZoneOffset.UTC);
-    private static final int SUM = 16;
+    private static final int CHECKSUM_DIGITS = 16;
 
-    /** One with all data at one place. */
+    /** A backup of a single store. */
     Backup(
             Instant time,
             String server,
@@ -61,12 +61,12 @@ public record Backup(
         this(time, server, node, release, version, keep, files, List.of());
     }
 
-    /** The same with other files. */
+    /** Returns a copy with a different file list. */
     Backup with(List<StoredFile> others) {
         return new Backup(time, server, node, release, version, keep, others, shards);
     }
 
-    /** The files that a node has stored. */
+    /** The files uploaded by a node. */
     Stream<StoredFile> filesOf(String name) {
         if (shards.isEmpty()) {
             return node.equals(name) ? files.stream() : Stream.empty();
@@ -78,29 +78,29 @@ public record Backup(
         return files.stream().filter(file -> directories.stream().anyMatch(file.path()::startsWith));
     }
 
-    /** Whether it need not be kept any longer at this age. */
-    boolean isOver(Duration age) {
+    /** Whether the retention period has passed at this age. */
+    boolean isExpired(Duration age) {
         return !keep.isZero() && age.compareTo(keep) > 0;
     }
 
-    /** {@return the bytes of all its files} */
+    /** {@return the total size of the files} */
     public long bytes() {
         return files.stream().mapToLong(StoredFile::length).sum();
     }
 
-    /** When a backup was taken, to the millisecond. */
+    /** Extracts the time from a backup id, to the millisecond. */
     static Instant time(String id) {
         return TIME.parse(id.substring(0, id.indexOf('-')), Instant::from);
     }
 
-    /** Which server it is of. */
+    /** Extracts the server id from a backup id. */
     static String server(String id) {
         return id.split("-")[1];
     }
 
-    /** The name of this one, whose document is given. */
+    /** Computes this backup's id from its serialized manifest. */
     String id(byte[] document) {
-        return TIME.format(time) + "-" + server + "-" + Checksums.of(document).substring(0, SUM);
+        return TIME.format(time) + "-" + server + "-" + Checksums.of(document).substring(0, CHECKSUM_DIGITS);
     }
 
     byte[] document() {
@@ -140,20 +140,20 @@ public record Backup(
             json.writeEndArray();
             json.writeEndObject();
         } catch (IOException e) {
-            throw new IllegalStateException("memory takes everything", e);
+            throw new IllegalStateException("writing to memory cannot fail", e);
         }
         return out.toByteArray();
     }
 
     /**
-     * Reads a document that has its checksum in its name.
+     * Parses a manifest and verifies it against the checksum in its id.
      *
-     * @throws BackupException if it is damaged, or of a newer release
+     * @throws BackupException if it is corrupt or from a newer release
      */
     static Backup read(String id, byte[] document) {
-        if (!id.endsWith(Checksums.of(document).substring(0, SUM))) {
+        if (!id.endsWith(Checksums.of(document).substring(0, CHECKSUM_DIGITS))) {
             throw new BackupException(
-                    Reason.DAMAGED, "the backup " + id + " is damaged: its list of files is not what was written");
+                    Reason.DAMAGED, "the backup " + id + " is damaged: its manifest fails the checksum");
         }
         return read(document);
     }
@@ -174,7 +174,7 @@ public record Backup(
                     List.copyOf(fields.files),
                     List.copyOf(fields.shards));
         } catch (IOException | DateTimeException | NumberFormatException e) {
-            throw new BackupException(Reason.DAMAGED, "a list of files is damaged: " + e.getMessage(), e);
+            throw new BackupException(Reason.DAMAGED, "a backup manifest is damaged: " + e.getMessage(), e);
         }
     }
 
@@ -192,7 +192,7 @@ public record Backup(
             String name = json.currentName();
             JsonToken value = json.nextToken();
             switch (name) {
-                case "format" -> Repository.refuseNewer(json.getIntValue());
+                case "format" -> Repository.rejectNewerFormat(json.getIntValue());
                 case "time" -> time = Instant.parse(json.getText());
                 case "server" -> server = json.getText();
                 case "node" -> node = json.getText();
@@ -217,7 +217,7 @@ public record Backup(
             }
         }
 
-        /** The fields of an object but for those that have fields themselves. */
+        /** Reads the scalar fields of an object. */
         private static Map<String, String> object(JsonParser json) throws IOException {
             Map<String, String> fields = new HashMap<>();
             while (json.nextToken() == JsonToken.FIELD_NAME) {
@@ -253,7 +253,7 @@ public record Backup(
             if (path.isEmpty()
                     || path.startsWith("/")
                     || List.of(path.split("/")).contains("..")) {
-                throw new IOException("'" + path + "' lies outside of a server's directory");
+                throw new IOException("'" + path + "' is outside the server's directory");
             }
             return new StoredFile(path, number(fields, "length"), text(fields, "sha256"), text(fields, "stamp"));
         }

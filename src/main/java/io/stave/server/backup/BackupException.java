@@ -1,43 +1,40 @@
 package io.stave.server.backup;
 
-/** A backup could not be made, read or restored. The message says what happened and what to do. */
+/** Thrown when a backup cannot be created, read or restored. The message says what happened and what to do. */
 public final class BackupException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    /** What is wrong, for programs. */
+    /** The machine-readable cause. */
     public enum Reason {
-        /** The target does not know the credentials, or does not allow what is needed. */
+        /** The target rejects the credentials or denies the operation. */
         REFUSED,
         /** There is no such bucket, directory or backup. */
         ABSENT,
-        /** The target does not answer, or fails again and again. */
+        /** The target does not respond, or fails repeatedly. */
         UNREACHABLE,
         /** The target has no space left. */
         FULL,
-        /** The target or the directory holds something else. */
+        /** The target or directory holds unrelated data. */
         FOREIGN,
-        /** What the target returns is not what was stored there. */
+        /** The target returns different data than was stored. */
         DAMAGED,
-        /** The server has no checkpoint to give. */
+        /** The server cannot provide a checkpoint. */
         NO_CHECKPOINT
     }
 
     private final Reason reason;
 
-    /** With what to tell the user. */
     public BackupException(Reason reason, String message) {
         super(message);
         this.reason = reason;
     }
 
-    /** With what to tell the user, and what it comes from. */
     public BackupException(Reason reason, String message, Throwable cause) {
         super(message, cause);
         this.reason = reason;
     }
 
-    /** {@return what is wrong} */
     public Reason reason() {
         return reason;
     }

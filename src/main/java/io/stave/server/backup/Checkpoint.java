@@ -7,19 +7,19 @@ import java.nio.file.Path;
  * A checkpoint that a running server has taken for a backup.
  *
  * @param data the server's directory
- * @param directory where the checkpoint lies; the next one takes its place
- * @param version the last version in it
- * @param server eight hexadecimal digits that all nodes of a cluster have in common, and no other server has
- * @param node which of the nodes this is
+ * @param directory the checkpoint's directory, which the next checkpoint replaces
+ * @param version the last version in the checkpoint
+ * @param server the server id: eight hexadecimal digits, shared by all nodes of a cluster
+ * @param node the node that took it
  */
 public record Checkpoint(Path data, Path directory, long version, String server, String node) {
 
-    /** Whoever has the data. */
+    /** Takes checkpoints on request. */
     public interface Source {
         /**
-         * Takes a checkpoint of all that was acknowledged before the call.
+         * Takes a checkpoint of every write acknowledged before the call.
          *
-         * @throws BackupException if that does not succeed
+         * @throws BackupException on failure
          */
         Checkpoint take();
     }

@@ -8,10 +8,10 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Checksums of what is stored. */
+/** Checksum helpers for backup files. */
 final class Checksums {
 
-    private static final int PIECE = 64 << 10;
+    private static final int BUFFER_BYTES = 64 << 10;
 
     private Checksums() {}
 
@@ -19,23 +19,23 @@ final class Checksums {
         try {
             return MessageDigest.getInstance(algorithm);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("this Java has no " + algorithm, e);
+            throw new IllegalStateException("this JVM does not provide " + algorithm, e);
         }
     }
 
     static void update(MessageDigest digest, InputStream in) throws IOException {
-        byte[] piece = new byte[PIECE];
+        byte[] piece = new byte[BUFFER_BYTES];
         for (int count = in.read(piece); count >= 0; count = in.read(piece)) {
             digest.update(piece, 0, count);
         }
     }
 
-    /** The SHA-256 of some bytes, in hexadecimal digits. */
+    /** The SHA-256 of the bytes, in hexadecimal. */
     static String of(byte[] bytes) {
         return hex(digest("SHA-256").digest(bytes));
     }
 
-    /** That of a file. */
+    /** The SHA-256 of a file, in hexadecimal. */
     static String of(Path file) throws IOException {
         MessageDigest digest = digest("SHA-256");
         try (InputStream in = Files.newInputStream(file)) {

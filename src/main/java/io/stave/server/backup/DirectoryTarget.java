@@ -22,13 +22,13 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A directory, on a disk of this machine or one of the network. */
-final class DirectoryTarget implements Target {
+/** A backup target in a directory on a local or network file system. */
+final class DirectoryTarget implements BackupTarget {
 
     private static final String TEMPORARY = ".tmp";
 
-    /** What a process that was killed may have left of a target that it was about to begin. */
-    private static final Pattern LEFT =
+    /** Files that an empty target may contain, such as leftovers of a process killed while initializing it. */
+    private static final Pattern LEFTOVER =
             Pattern.compile("lost\\+found|(stave-backups-)?[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\\.tmp");
 
     private final Path root;
@@ -48,7 +48,7 @@ final class DirectoryTarget implements Target {
     public boolean isEmpty() {
         try (Stream<Path> files = Files.list(root)) {
             return files.allMatch(
-                    file -> LEFT.matcher(file.getFileName().toString()).matches());
+                    file -> LEFTOVER.matcher(file.getFileName().toString()).matches());
         } catch (NoSuchFileException e) {
             return true;
         } catch (IOException e) {
@@ -59,7 +59,7 @@ final class DirectoryTarget implements Target {
     @Override
     public void clean() {
         walk("").stream()
-                .filter(item -> item.name().endsWith(TEMPORARY) && item.age().compareTo(Repository.GRACE) > 0)
+                .filter(item -> item.name().endsWith(TEMPORARY) && item.age().compareTo(Repository.GRACE_PERIOD) > 0)
                 .forEach(item -> delete(item.name()));
     }
 
@@ -92,7 +92,7 @@ final class DirectoryTarget implements Target {
         }
     }
 
-    /** A disk of the network may have another clock than this machine. */
+    /** The file system's current time. A network file system's clock may differ from ours. */
     private long now() {
         Path probe = root.resolve(UUID.randomUUID() + TEMPORARY);
         try {
@@ -101,7 +101,7 @@ final class DirectoryTarget implements Target {
             Files.delete(probe);
             return now;
         } catch (IOException e) {
-            return System.currentTimeMillis(); // whoever only reads need not be precise
+            return System.currentTimeMillis(); // a read-only user does not need exact ages
         }
     }
 
@@ -131,7 +131,7 @@ final class DirectoryTarget implements Target {
 
     private void write(String name, Writer writer) throws IOException {
         Path file = root.resolve(name);
-        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent(), "it lies in the target");
+        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent(), "it is inside the target");
         directory = PrivateDirectory.create(directory);
         Path temporary = directory.resolve(file.getFileName() + "-" + UUID.randomUUID() + TEMPORARY);
         try {
@@ -153,9 +153,9 @@ final class DirectoryTarget implements Target {
     @Override
     public InputStream open(String name, long from) throws IOException {
         try {
-            return new Section(Files.newInputStream(root.resolve(name)), from, Long.MAX_VALUE);
+            return new SectionInputStream(Files.newInputStream(root.resolve(name)), from, Long.MAX_VALUE);
         } catch (NoSuchFileException e) {
-            throw new BackupException(Reason.ABSENT, root.resolve(name) + " is not there any more", e);
+            throw new BackupException(Reason.ABSENT, root.resolve(name) + " no longer exists", e);
         } catch (AccessDeniedException e) {
             throw failure(e);
         }

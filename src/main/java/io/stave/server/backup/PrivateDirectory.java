@@ -11,8 +11,8 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Directories for what servers store. Whoever has an account on the machine must not be able to read there what the
- * server gives out for a token alone, whatever the umask: no others may enter them.
+ * Creates data directories that are closed to other users regardless of the umask, so that a local account cannot read
+ * on disk what the server serves only with a token.
  */
 public final class PrivateDirectory {
 
@@ -22,8 +22,8 @@ public final class PrivateDirectory {
     private PrivateDirectory() {}
 
     /**
-     * Makes a directory, and those above it that are missing. One that is there stays as it is. If somebody has let the
-     * group and nobody else into the one above, the group may enter the new one too.
+     * Creates a directory and any missing parents, leaving existing ones unchanged. If the nearest existing parent
+     * grants access to its group but not to others, the new directories do the same.
      */
     public static Path create(Path directory) throws IOException {
         Path above = directory.toAbsolutePath();
@@ -41,8 +41,8 @@ public final class PrivateDirectory {
         return DurableFiles.createDirectories(directory, PosixFilePermissions.asFileAttribute(rights));
     }
 
-    /** Has nobody but its owner read a file, also in a directory that others may enter. */
-    static void hide(Path file) throws IOException {
+    /** Makes a file readable only by its owner, even in a directory that others may enter. */
+    static void restrictToOwner(Path file) throws IOException {
         if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
             var unused = Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         }

@@ -1,7 +1,7 @@
 package io.stave.server.backup;
 
 import io.stave.server.backup.BackupException.Reason;
-import io.stave.server.backup.Target.Item;
+import io.stave.server.backup.BackupTarget.Item;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -24,26 +24,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a target holds: files, each under its checksum, and backups, which are lists of files. Any number of processes
- * may use it at the same time, and none of them locks it.
+ * The backups in a target: content-addressed files, and manifests that list them. Any number of processes may use a
+ * repository concurrently, without locks.
  *
- * <p><b>Why no file is deleted that somebody needs.</b> A file may be used by a new backup if it was stored lately, or
- * if a backup that is not deleted lists it; a long backup looks again every few hours. A deleted backup keeps its files
- * for {@link #GRACE} longer, and so does every file that was just stored. By then the new backup is complete, or has
- * said in a list of its own, in {@code running/}, what it needs. If it is broken off, that list stays as long, and the
- * next backup of the same node may use what it names. No new backup relies on one whose time is over, unless that is
- * the newest of its server.
+ * <p><b>Why a needed file is never deleted.</b> A new backup may reuse a file only if it was uploaded recently or a
+ * live backup lists it, and a long-running backup rechecks this every few hours. The files of a deleted backup, and all
+ * newly uploaded files, are kept for {@link #GRACE_PERIOD}. By then the new backup is complete or has pinned its files
+ * with a provisional manifest in {@code running/}. If it is interrupted, that manifest stays for the same period, and
+ * the node's next backup may reuse its files. A new backup never relies on an expired one, unless that is the newest of
+ * its server.
  */
 public final class Repository implements AutoCloseable {
 
-    /** The form of all that is there. */
+    /** The version of the repository format. */
     static final int FORMAT = 1;
 
-    /** How long files stay after the last backup that needs them was deleted. */
-    static final Duration GRACE = Duration.ofDays(1);
+    /** How long files are kept after the last backup that needs them is deleted. */
+    static final Duration GRACE_PERIOD = Duration.ofDays(1);
 
-    /** For how long what was found in the target may be relied on. */
-    static final Duration FRESH = GRACE.dividedBy(4);
+    /** How long a listing of the target may be relied on. */
+    static final Duration REUSE_PERIOD = GRACE_PERIOD.dividedBy(4);
 
     static final String S3 = "s3://";
     private static final String MARKER = "stave-backups";
@@ -55,33 +55,33 @@ public final class Repository implements AutoCloseable {
     static final String DAMAGED = "damaged/";
     static final String DOCUMENT = ".json";
     static final String DELETED = ".deleted";
-    /** How many digits a checksum has. */
-    static final int SUM = 64;
+    /** The number of hexadecimal digits in a checksum. */
+    static final int CHECKSUM_DIGITS = 64;
 
-    private final Target target;
-    private final Reading reading;
+    private final BackupTarget target;
+    private final TargetReader reading;
     private final String address;
 
-    private Repository(Target target, String address) {
+    private Repository(BackupTarget target, String address) {
         this.target = target;
-        this.reading = new Reading(target, MARKER, address.startsWith(S3));
+        this.reading = new TargetReader(target, MARKER, address.startsWith(S3));
         this.address = address;
     }
 
     /**
-     * Opens what a target holds.
+     * Opens the repository in a target.
      *
      * @param address a directory, or {@code s3://bucket/prefix}
-     * @param create whether an empty target becomes one for backups
-     * @throws BackupException if it holds something else, or cannot be reached
+     * @param create whether to initialize an empty target
+     * @throws BackupException if the target holds other data or is unreachable
      */
     public static Repository open(String address, boolean create) {
-        return open(address, create, new Patience());
+        return open(address, create, new TargetWatchdog());
     }
 
-    /** Likewise; {@code patience} knows what is asked of the target, also while this has not returned. */
-    static Repository open(String address, boolean create, Patience patience) {
-        Target target = patience.watch(Target.of(address));
+    /** Opens the repository under a watchdog, which also covers the operations of this call. */
+    static Repository open(String address, boolean create, TargetWatchdog patience) {
+        BackupTarget target = patience.watch(BackupTarget.of(address));
         try {
             return open(target, address.startsWith(S3) ? address : absolute(address), create);
         } catch (RuntimeException e) {
@@ -94,14 +94,14 @@ public final class Repository implements AutoCloseable {
         return Path.of(directory).toAbsolutePath().toString();
     }
 
-    private static Repository open(Target target, String address, boolean create) {
+    private static Repository open(BackupTarget target, String address, boolean create) {
         Repository repository = new Repository(target, address);
         if (!isMarked(target)) {
-            // Another node may begin at the same time.
+            // Another node may be initializing the target concurrently.
             if (!target.isEmpty() && !isMarked(target)) {
                 throw new BackupException(
                         Reason.FOREIGN,
-                        target + " holds other files and no backups of Stave; name a directory or prefix of their own");
+                        target + " holds other files and no backups of Stave; use a dedicated directory or prefix");
             }
             if (!create) {
                 throw new BackupException(Reason.ABSENT, "there are no backups in " + target);
@@ -110,17 +110,17 @@ public final class Repository implements AutoCloseable {
         }
         String mark = new String(repository.bytes(MARKER), StandardCharsets.US_ASCII).strip();
         if (!mark.matches(MARK + "\\d{1,9}")) {
-            throw new BackupException(Reason.FOREIGN, target + "/" + MARKER + " is not of Stave");
+            throw new BackupException(Reason.FOREIGN, target + "/" + MARKER + " was not written by Stave");
         }
-        refuseNewer(Integer.parseInt(mark.substring(MARK.length())));
+        rejectNewerFormat(Integer.parseInt(mark.substring(MARK.length())));
         return repository;
     }
 
-    private static boolean isMarked(Target target) {
+    private static boolean isMarked(BackupTarget target) {
         return target.list(MARKER).stream().anyMatch(item -> item.name().equals(MARKER));
     }
 
-    static void refuseNewer(int format) {
+    static void rejectNewerFormat(int format) {
         if (format > FORMAT) {
             throw new BackupException(
                     Reason.FOREIGN,
@@ -128,12 +128,12 @@ public final class Repository implements AutoCloseable {
         }
     }
 
-    /** {@return the names of all backups, from the oldest to the newest} */
+    /** {@return the ids of all backups, oldest first} */
     public List<String> list() {
         return live(backups());
     }
 
-    /** Those that are not deleted. */
+    /** The ids of the backups that are not deleted. */
     static List<String> live(Map<String, Duration> all) {
         return all.keySet().stream()
                 .filter(name -> name.endsWith(DOCUMENT))
@@ -142,7 +142,7 @@ public final class Repository implements AutoCloseable {
                 .toList();
     }
 
-    /** The files that say which backups there are, with their ages. */
+    /** The manifests and deletion markers, with their ages. */
     Map<String, Duration> backups() {
         Map<String, Duration> all = new TreeMap<>();
         target.list(BACKUPS).forEach(item -> all.put(item.name().substring(BACKUPS.length()), item.age()));
@@ -150,9 +150,9 @@ public final class Repository implements AutoCloseable {
     }
 
     /**
-     * {@return the one backup whose name begins like this; the newest if nothing is given and all are of one server}
+     * {@return the id of the backup with this prefix or, for null, of the newest if all belong to one server}
      *
-     * @throws BackupException if there is none, or more than one
+     * @throws BackupException if there is no unique match
      */
     public String find(@Nullable String begin) {
         List<String> all = list();
@@ -160,7 +160,7 @@ public final class Repository implements AutoCloseable {
             Set<String> servers = all.stream().map(Backup::server).collect(Collectors.toCollection(TreeSet::new));
             if (servers.size() > 1) {
                 throw new BackupException(
-                        Reason.ABSENT, target + " has backups of several servers: name the backup that is meant");
+                        Reason.ABSENT, target + " has backups of several servers: specify which backup to use");
             }
             if (all.isEmpty()) {
                 throw new BackupException(Reason.ABSENT, "there are no backups in " + target);
@@ -179,9 +179,9 @@ public final class Repository implements AutoCloseable {
     }
 
     /**
-     * Reads what a backup consists of.
+     * Reads a backup's manifest.
      *
-     * @throws BackupException if it is damaged
+     * @throws BackupException if it is corrupt
      */
     public Backup read(String id) {
         try {
@@ -190,11 +190,11 @@ public final class Repository implements AutoCloseable {
             if (e.reason() != Reason.DAMAGED) {
                 throw e;
             }
-            return Backup.read(id, bytes(BACKUPS + id + DOCUMENT)); // it may have been altered on its way
+            return Backup.read(id, bytes(BACKUPS + id + DOCUMENT)); // it may have been corrupted in transit
         }
     }
 
-    /** {@return the newest backup of a server; empty if there is none, or it is damaged} */
+    /** {@return the newest backup of a server; empty if there is none or it is corrupt} */
     public Optional<Backup> last(String server) {
         List<Backup> last = new ArrayList<>();
         list().stream()
@@ -207,14 +207,14 @@ public final class Repository implements AutoCloseable {
     }
 
     /**
-     * Reads several and gives each to {@code reader}, on several threads. There may be thousands with long lists, so
-     * none is kept in memory.
+     * Reads manifests in parallel and passes each to {@code reader}. None is retained, since there may be thousands of
+     * large ones.
      *
-     * @return the names of those that are damaged, or were deleted just now
+     * @return the ids of those that are corrupt or were just deleted
      */
     public Set<String> readEach(Collection<String> ids, BiConsumer<String, Backup> reader) {
         Set<String> damaged = ConcurrentHashMap.newKeySet();
-        Parallel.each(ids, id -> {
+        ParallelTransfers.each(ids, id -> {
             try {
                 reader.accept(id, read(id));
             } catch (BackupException e) {
@@ -227,7 +227,7 @@ public final class Repository implements AutoCloseable {
         return damaged;
     }
 
-    /** Makes a backup complete, all of whose files are there; returns its name. */
+    /** Commits a backup whose files have all been uploaded, and returns its id. */
     String add(Backup backup) {
         byte[] document = backup.document();
         String id = backup.id(document);
@@ -235,21 +235,21 @@ public final class Repository implements AutoCloseable {
         return id;
     }
 
-    /** Says which files a backup needs that is being made, so that they stay. */
+    /** Writes the provisional manifest of a running backup, which pins its files. */
     void announce(String run, Backup soFar) {
         target.put(RUNNING + run + DOCUMENT, soFar.document());
     }
 
-    /** Reads what {@link #announce} has written. */
+    /** Reads a manifest written by {@link #announce}. */
     Backup announced(String run) {
         return Backup.read(bytes(RUNNING + run + DOCUMENT));
     }
 
-    /** The files that a node has lately said it needs for backups which are not complete. */
+    /** The files that a node has recently pinned for unfinished backups. */
     List<StoredFile> announcedBy(String node) {
         List<StoredFile> files = new ArrayList<>();
         for (Item item : target.list(RUNNING)) {
-            if (item.age().compareTo(FRESH) < 0) {
+            if (item.age().compareTo(REUSE_PERIOD) < 0) {
                 try {
                     Backup begun = Backup.read(bytes(item.name()));
                     files.addAll(begun.node().equals(node) ? begun.files() : List.of());
@@ -257,7 +257,7 @@ public final class Repository implements AutoCloseable {
                     if (e.reason() != Reason.ABSENT && e.reason() != Reason.DAMAGED) {
                         throw e;
                     }
-                    // It is complete by now, or of no use.
+                    // It has since completed, or is unusable.
                 }
             }
         }
@@ -268,50 +268,55 @@ public final class Repository implements AutoCloseable {
         target.delete(RUNNING + run + DOCUMENT);
     }
 
-    /** Deletes a backup. Its files stay for a day, for another one may be about to use them. */
+    /** Deletes a backup. Its files are kept for a day, since another backup may be about to reuse them. */
     public void delete(String id) {
         target.put(BACKUPS + id + DELETED, new byte[0]);
     }
 
-    /** Stores a file under its checksum; {@code run} is the backup that does, so that no two ever write the same. */
+    /**
+     * Uploads a file under its checksum. The name includes {@code run}, so that two backups never write the same
+     * object.
+     */
     void store(String sum, String run, Path file) throws IOException {
         target.put(FILES + sum + "-" + run, file);
     }
 
-    /** Likewise, of a few bytes. */
+    /** Uploads a small file from memory. */
     void store(String sum, String run, byte[] content) {
         target.put(FILES + sum + "-" + run, content);
     }
 
-    /** Takes back what {@link #store} has stored. */
+    /** Removes a file uploaded by {@link #store}. */
     void discard(String sum, String run) {
         target.delete(FILES + sum + "-" + run);
     }
 
-    /** Looks up which files are there, by their checksums. */
+    /** Lists the stored files by checksum. */
     Map<String, List<Item>> files() {
-        return bySum(target.list(FILES).stream());
+        return byChecksum(target.list(FILES).stream());
     }
 
-    /** Likewise, those that new backups may use: nobody has found them damaged. */
+    /** Lists the files that new backups may reuse, which are those not marked as corrupt. */
     Map<String, List<Item>> undamaged() {
         return undamaged(target.list(FILES));
     }
 
-    /** Likewise, of those in a list. */
+    /** Filters a listing to the files not marked as corrupt. */
     Map<String, List<Item>> undamaged(List<Item> files) {
         Set<String> damaged = new HashSet<>();
         target.list(DAMAGED).forEach(item -> damaged.add(item.name().substring(DAMAGED.length())));
-        return bySum(files.stream().filter(item -> !damaged.contains(item.name().substring(FILES.length()))));
+        return byChecksum(
+                files.stream().filter(item -> !damaged.contains(item.name().substring(FILES.length()))));
     }
 
-    private static Map<String, List<Item>> bySum(Stream<Item> files) {
-        return files.filter(item -> item.name().length() > FILES.length() + SUM)
-                .collect(Collectors.groupingBy(item -> item.name().substring(FILES.length(), FILES.length() + SUM)));
+    private static Map<String, List<Item>> byChecksum(Stream<Item> files) {
+        return files.filter(item -> item.name().length() > FILES.length() + CHECKSUM_DIGITS)
+                .collect(Collectors.groupingBy(
+                        item -> item.name().substring(FILES.length(), FILES.length() + CHECKSUM_DIGITS)));
     }
 
-    /** Brings a file out of the target; returns whether it is what its name says. */
-    boolean copy(Item file, Reading.Output out) {
+    /** Downloads a file and returns whether it matches its checksum. */
+    boolean copy(Item file, TargetReader.Output out) {
         return reading.copy(file, out);
     }
 
@@ -319,43 +324,41 @@ public final class Repository implements AutoCloseable {
         return reading.bytes(name);
     }
 
-    /**
-     * Deletes the backups whose time is over, and the files that none needs any more. Reads the lists of all backups.
-     */
-    public void sweep() {
-        sweep(false);
+    /** Deletes expired backups and unreferenced files. Reads every manifest. */
+    public void collectGarbage() {
+        collectGarbage(false);
     }
 
-    private void sweep(boolean full) {
-        new Sweep(this, target, full).run();
+    private void collectGarbage(boolean full) {
+        new BackupGarbageCollector(this, target, full).run();
         try {
             target.put(SWEPT, new byte[0]);
         } catch (BackupException e) {
             if (e.reason() != Reason.FULL) {
                 throw e;
             }
-            // Then the next one has to come soon.
+            // Without the marker, the next backup collects garbage again.
         }
     }
 
     /**
-     * Makes a backup. What is over is deleted before, if nobody has done so for a day, for the new one may need the
-     * space; and again if the target is full nevertheless, for the next attempt.
+     * Creates a backup. Garbage is collected first if that has not happened for a day, since the backup may need the
+     * space. If the target still fills up, it is collected again for the next attempt.
      *
-     * @param backup makes it
-     * @param untidy is told why old backups were not deleted, which is no reason to make none
+     * @param backup creates the backup
+     * @param untidy receives garbage collection failures, which do not prevent the backup
      */
-    public Upload.Result makeRoomFor(Supplier<Upload.Result> backup, Consumer<BackupException> untidy) {
+    public BackupCreator.Result makeRoomFor(Supplier<BackupCreator.Result> backup, Consumer<BackupException> untidy) {
         tidy(untidy, () -> {
-            if (target.list(SWEPT).stream().noneMatch(item -> item.age().compareTo(GRACE) < 0)) {
-                sweep();
+            if (target.list(SWEPT).stream().noneMatch(item -> item.age().compareTo(GRACE_PERIOD) < 0)) {
+                collectGarbage();
             }
         });
         try {
             return backup.get();
         } catch (BackupException e) {
             if (e.reason() == Reason.FULL) {
-                tidy(untidy, () -> sweep(true));
+                tidy(untidy, () -> collectGarbage(true));
             }
             throw e;
         }
@@ -369,12 +372,12 @@ public final class Repository implements AutoCloseable {
         }
     }
 
-    /** {@return how other processes can open it, whatever directory they work in} */
+    /** {@return an address that does not depend on the working directory} */
     public String address() {
         return address;
     }
 
-    /** {@return the target, as its users know it} */
+    /** {@return the target as shown to users} */
     @Override
     public String toString() {
         return target.toString();

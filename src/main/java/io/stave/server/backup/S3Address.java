@@ -19,13 +19,13 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
 /**
- * Which part of which bucket, and how to reach it: {@code s3://bucket/prefix?endpoint=https://minio:9000}.
+ * A parsed S3 target: {@code s3://bucket/prefix?endpoint=https://minio:9000}.
  *
- * @param prefix empty, or ends with a slash
- * @param endpoint where the server is; null for Amazon
- * @param region the region; null for what environment or profile say
- * @param pathStyle whether the bucket is named in the path and not in the host, which all but Amazon know
- * @param role whether credentials come from the machine or container, which are asked over the network for them
+ * @param prefix empty, or ending with a slash
+ * @param endpoint the server's URL; null for Amazon
+ * @param region null to use the environment or profile
+ * @param pathStyle whether to use path-style addressing, which all S3-compatible servers support
+ * @param role whether to fetch the instance's or container's credentials over the network
  */
 record S3Address(
         String bucket,
@@ -36,8 +36,8 @@ record S3Address(
         boolean role) {
 
     private static final Set<String> PARAMETERS = Set.of("endpoint", "region", "path-style", "credentials");
-    private static final Duration CONNECT = Duration.ofSeconds(5);
-    private static final Duration SILENCE = Duration.ofSeconds(20);
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(20);
     private static final int ATTEMPTS = 4;
 
     static S3Address parse(String address) {
@@ -45,7 +45,7 @@ record S3Address(
             URI uri = URI.create(address);
             String bucket = uri.getRawAuthority();
             if (bucket == null || !bucket.matches("[A-Za-z0-9._-]+")) {
-                throw wrong(address, "after s3:// comes the name of a bucket, without user or port");
+                throw invalid(address, "s3:// must be followed by a bucket name, without user or port");
             }
             Map<String, String> parameters = parameters(uri.getRawQuery(), address);
             String path = uri.getPath().replaceAll("^/+|/+$", "");
@@ -53,14 +53,14 @@ record S3Address(
             URI usual = settings.endpoint();
             String endpoint = parameters.getOrDefault("endpoint", usual == null ? "" : usual.toString());
             if (!endpoint.isEmpty() && !endpoint.matches("https?://[^/?#]+(/[^?#]*)?")) {
-                throw wrong(address, "an endpoint is http://HOST:PORT or https://HOST:PORT, not " + endpoint);
+                throw invalid(address, "the endpoint must be http://HOST:PORT or https://HOST:PORT, not " + endpoint);
             }
             String style = parameters.getOrDefault(
                     "path-style",
                     settings.pathStyle().orElse(!endpoint.isEmpty()).toString());
             String credentials = parameters.getOrDefault("credentials", "own");
             if (!style.matches("true|false") || !credentials.matches("own|role")) {
-                throw wrong(address, "path-style is true or false, and credentials is own or role");
+                throw invalid(address, "path-style must be true or false, and credentials must be own or role");
             }
             return new S3Address(
                     bucket,
@@ -70,12 +70,12 @@ record S3Address(
                     style.equals("true"),
                     credentials.equals("role"));
         } catch (IllegalArgumentException e) {
-            throw wrong(address, String.valueOf(e.getMessage()));
+            throw invalid(address, String.valueOf(e.getMessage()));
         }
     }
 
-    private static BackupException wrong(String address, String reason) {
-        return new BackupException(Reason.ABSENT, "'" + address + "' is no place for backups: " + reason);
+    private static BackupException invalid(String address, String reason) {
+        return new BackupException(Reason.ABSENT, "'" + address + "' is not a valid backup target: " + reason);
     }
 
     private static Map<String, String> parameters(@Nullable String query, String address) {
@@ -83,14 +83,14 @@ record S3Address(
         for (String pair : query == null ? new String[0] : query.split("&")) {
             String[] words = pair.split("=", 2);
             if (words.length != 2 || !PARAMETERS.contains(words[0])) {
-                throw wrong(address, "behind the ? there may be endpoint, region, path-style and credentials");
+                throw invalid(address, "the supported parameters are endpoint, region, path-style and credentials");
             }
             parameters.put(words[0], URLDecoder.decode(words[1], StandardCharsets.UTF_8));
         }
         return parameters;
     }
 
-    /** For messages. */
+    /** The endpoint as a message suffix. */
     String where() {
         return endpoint == null ? "" : " at " + endpoint;
     }
@@ -99,18 +99,18 @@ record S3Address(
         AwsSettings settings = new AwsSettings(System.getenv());
         S3ClientBuilder builder = S3Client.builder()
                 .httpClient(UrlConnectionHttpClient.builder()
-                        .connectionTimeout(CONNECT)
-                        .socketTimeout(SILENCE)
+                        .connectionTimeout(CONNECT_TIMEOUT)
+                        .socketTimeout(SOCKET_TIMEOUT)
                         .build())
                 .region(region == null ? settings.region() : Region.of(region))
                 .credentialsProvider(settings.credentials(role))
                 .forcePathStyle(pathStyle)
-                // Newer forms of checksums, and signatures of pieces, are not known to all servers.
+                // Not all servers support the newer checksum algorithms or chunked signatures.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .serviceConfiguration(
                         options -> options.chunkedEncodingEnabled(false).expectContinueEnabled(false))
-                .overrideConfiguration(options -> options.addExecutionInterceptor(new WholeAnswers())
+                .overrideConfiguration(options -> options.addExecutionInterceptor(new S3ResponseValidator())
                         .defaultProfileFileSupplier(settings::files)
                         .defaultProfileName(settings.profile())
                         .retryStrategy(

@@ -36,31 +36,31 @@ import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * A part of a bucket of S3, or of whatever speaks its protocol. Each request carries a checksum of its content, in the
- * form that all of these know, so that the target refuses what does not arrive as it was read.
+ * A backup target under a prefix of an S3 or S3-compatible bucket. Every upload carries a {@code Content-MD5}, the
+ * checksum that all such servers support, so that data corrupted in transit is rejected.
  */
-final class S3Target implements Target {
+final class S3Target implements BackupTarget {
 
-    /** Longer files are sent in several requests, of which each can be repeated alone. */
-    static final int PART = 16 << 20;
+    /** Larger files use a multipart upload, whose parts can be retried individually. */
+    static final int PART_BYTES = 16 << 20;
 
-    private static final int MOST_PARTS = 10_000;
+    private static final int MAX_PARTS = 10_000;
 
-    /** A connection that is slower than this many bytes a second counts as broken. */
-    private static final int SLOWEST = 100_000;
+    /** A connection slower than this is considered broken. */
+    private static final int MIN_BYTES_PER_SECOND = 100_000;
 
-    private static final Duration ANSWER = Duration.ofSeconds(15);
+    private static final Duration BASE_TIMEOUT = Duration.ofSeconds(15);
 
-    /** How long to wait for a file whose parts are being put together, and how many bytes of it a second are few. */
-    private static final Duration JOINED = Duration.ofMinutes(1);
+    /** The base timeout for assembling a multipart upload. It grows with the file size. */
+    private static final Duration COMPLETION_TIMEOUT = Duration.ofMinutes(1);
 
-    /** The statuses of what a file has from a position on, and if it has nothing there. */
-    private static final int PART_OF_IT = 206;
+    /** HTTP statuses of range requests. */
+    private static final int PARTIAL_CONTENT = 206;
 
-    private static final int NOTHING_BEHIND = 416;
+    private static final int RANGE_NOT_SATISFIABLE = 416;
 
-    private static final int COPIED = 5_000_000;
-    private static final Duration PAUSE = Duration.ofSeconds(1);
+    private static final int MIN_COMPLETION_BYTES_PER_SECOND = 5_000_000;
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     private final S3Address address;
     private final S3Client client;
@@ -74,9 +74,9 @@ final class S3Target implements Target {
         return new S3Target(S3Address.parse(address));
     }
 
-    /** How long a request may take that sends or fetches so many bytes. */
-    private static AwsRequestOverrideConfiguration within(long bytes) {
-        Duration once = ANSWER.plusSeconds(bytes / SLOWEST);
+    /** The timeouts of a request that transfers this many bytes. */
+    private static AwsRequestOverrideConfiguration timeoutsFor(long bytes) {
+        Duration once = BASE_TIMEOUT.plusSeconds(bytes / MIN_BYTES_PER_SECOND);
         return AwsRequestOverrideConfiguration.builder()
                 .apiCallAttemptTimeout(once)
                 .apiCallTimeout(once.multipliedBy(2))
@@ -107,7 +107,7 @@ final class S3Target implements Target {
                 ListObjectsV2Response page = client.listObjectsV2(request -> request.bucket(address.bucket())
                         .prefix(key(prefix))
                         .continuationToken(from)
-                        .overrideConfiguration(within(0)));
+                        .overrideConfiguration(timeoutsFor(0)));
                 Instant now = now(page);
                 page.contents()
                         .forEach(object -> items.add(new Item(
@@ -115,13 +115,13 @@ final class S3Target implements Target {
                                 object.size(),
                                 Duration.between(object.lastModified(), now))));
                 next = page.nextContinuationToken();
-                // This alone says whether there is more: some servers send an empty token with the last page.
+                // Only this flag is reliable: some servers send an empty token with the last page.
                 more = Boolean.TRUE.equals(page.isTruncated());
                 if (more && (next == null || next.isEmpty() || !tokens.add(next))) {
                     throw new BackupException(
                             Reason.UNREACHABLE,
-                            this + " does not list all that is there: the server cuts the list off after "
-                                    + items.size() + " files, and does not say how to go on");
+                            this + " cannot be listed completely: the server truncates the listing after "
+                                    + items.size() + " files without a usable continuation token");
                 }
             }
             return items;
@@ -133,7 +133,7 @@ final class S3Target implements Target {
         return call(() -> client.listObjectsV2(request -> request.bucket(address.bucket())
                         .prefix(address.prefix())
                         .maxKeys(1)
-                        .overrideConfiguration(within(0))))
+                        .overrideConfiguration(timeoutsFor(0))))
                 .contents()
                 .isEmpty();
     }
@@ -147,22 +147,22 @@ final class S3Target implements Target {
     public void put(String name, Path file) throws IOException {
         long length = Files.size(file);
         try {
-            if (length <= PART) {
+            if (length <= PART_BYTES) {
                 put(name, () -> section(file, 0, length), length);
             } else {
                 putParts(name, file, length);
             }
-        } catch (Gone e) {
+        } catch (SourceFileMissing e) {
             throw e.file;
         }
     }
 
     private void putParts(String name, Path file, long length) {
         String upload = call(() -> client.createMultipartUpload(request ->
-                        request.bucket(address.bucket()).key(key(name)).overrideConfiguration(within(0)))
+                        request.bucket(address.bucket()).key(key(name)).overrideConfiguration(timeoutsFor(0)))
                 .uploadId());
         try {
-            long size = Math.max(PART, (length + MOST_PARTS - 1) / MOST_PARTS);
+            long size = Math.max(PART_BYTES, (length + MAX_PARTS - 1) / MAX_PARTS);
             List<CompletedPart> parts = new ArrayList<>();
             for (long from = 0; from < length; from += size) {
                 parts.add(part(name, upload, parts.size() + 1, file, from, Math.min(size, length - from)));
@@ -173,15 +173,15 @@ final class S3Target implements Target {
                 var unused = client.abortMultipartUpload(request ->
                         request.bucket(address.bucket()).key(key(name)).uploadId(upload));
             } catch (SdkException more) {
-                e.addSuppressed(more); // clean() does it some day
+                e.addSuppressed(more); // clean() aborts it later
             }
             throw e;
         }
     }
 
     /**
-     * Has the target put the parts together. That may take as long as a copy, and longer than a connection lasts on
-     * which nothing is said: then the file is there some time after the answer was given up.
+     * Completes a multipart upload. This may take as long as a copy and outlast the idle connection, so after a timeout
+     * the file may still appear.
      */
     private void complete(String name, String upload, List<CompletedPart> parts, long length) {
         try {
@@ -189,15 +189,15 @@ final class S3Target implements Target {
                     .key(key(name))
                     .uploadId(upload)
                     .multipartUpload(all -> all.parts(parts))
-                    .overrideConfiguration(within(length / 10))));
+                    .overrideConfiguration(timeoutsFor(length / 10))));
         } catch (BackupException e) {
             long begun = System.nanoTime();
-            Duration patience = JOINED.plusSeconds(length / COPIED);
+            Duration patience = COMPLETION_TIMEOUT.plusSeconds(length / MIN_COMPLETION_BYTES_PER_SECOND);
             while (list(name).stream().noneMatch(item -> item.name().equals(name) && item.length() == length)) {
-                if (!mayBeAtWork(e) || System.nanoTime() - begun > patience.toNanos()) {
+                if (!mayStillComplete(e) || System.nanoTime() - begun > patience.toNanos()) {
                     throw e;
                 }
-                LockSupport.parkNanos(PAUSE.toNanos());
+                LockSupport.parkNanos(POLL_INTERVAL.toNanos());
                 if (Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
@@ -205,8 +205,8 @@ final class S3Target implements Target {
         }
     }
 
-    /** Whether the target has not answered, or says to a second request that there is nothing left to do. */
-    private static boolean mayBeAtWork(BackupException e) {
+    /** Whether the request timed out, or its retry found that the upload no longer exists. */
+    private static boolean mayStillComplete(BackupException e) {
         return e.reason() == Reason.UNREACHABLE
                 || e.getCause() instanceof S3Exception refusal
                         && refusal.awsErrorDetails() != null
@@ -219,7 +219,7 @@ final class S3Target implements Target {
                 request -> request.bucket(address.bucket())
                         .key(key(name))
                         .contentMD5(sum)
-                        .overrideConfiguration(within(length)),
+                        .overrideConfiguration(timeoutsFor(length)),
                 RequestBody.fromContentProvider(content, length, "application/octet-stream")));
     }
 
@@ -232,19 +232,19 @@ final class S3Target implements Target {
                                 .uploadId(upload)
                                 .partNumber(number)
                                 .contentMD5(sum)
-                                .overrideConfiguration(within(length)),
+                                .overrideConfiguration(timeoutsFor(length)),
                         RequestBody.fromContentProvider(content, length, "application/octet-stream"))
                 .eTag());
         return CompletedPart.builder().partNumber(number).eTag(tag).build();
     }
 
-    /** A file that is to be sent is not there any more. */
-    private static final class Gone extends RuntimeException {
+    /** The file to upload has disappeared. */
+    private static final class SourceFileMissing extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
         private final NoSuchFileException file;
 
-        Gone(NoSuchFileException file) {
+        SourceFileMissing(NoSuchFileException file) {
             super(file);
             this.file = file;
         }
@@ -252,9 +252,9 @@ final class S3Target implements Target {
 
     private static InputStream section(Path file, long from, long length) {
         try {
-            return new Section(Files.newInputStream(file), from, length);
+            return new SectionInputStream(Files.newInputStream(file), from, length);
         } catch (NoSuchFileException e) {
-            throw new Gone(e);
+            throw new SourceFileMissing(e);
         } catch (IOException e) {
             throw new BackupException(Reason.NO_CHECKPOINT, "cannot read " + file + ": " + e.getMessage(), e);
         }
@@ -275,7 +275,7 @@ final class S3Target implements Target {
         GetObjectRequest.Builder request = GetObjectRequest.builder()
                 .bucket(address.bucket())
                 .key(key(name))
-                .overrideConfiguration(within(0));
+                .overrideConfiguration(timeoutsFor(0));
         if (from > 0) {
             request.range("bytes=" + from + "-");
         }
@@ -283,32 +283,33 @@ final class S3Target implements Target {
         try {
             answer = call(() -> client.getObject(request.build()));
         } catch (BackupException e) {
-            if (e.getCause() instanceof S3Exception refusal && refusal.statusCode() == NOTHING_BEHIND) {
+            if (e.getCause() instanceof S3Exception refusal && refusal.statusCode() == RANGE_NOT_SATISFIABLE) {
                 return InputStream.nullInputStream();
             }
             throw e;
         }
-        boolean isWhole = answer.response().sdkHttpResponse().statusCode() != PART_OF_IT; // some proxies know no parts
-        return from > 0 && isWhole ? new Section(answer, from, Long.MAX_VALUE) : answer;
+        boolean isWhole =
+                answer.response().sdkHttpResponse().statusCode() != PARTIAL_CONTENT; // some proxies ignore ranges
+        return from > 0 && isWhole ? new SectionInputStream(answer, from, Long.MAX_VALUE) : answer;
     }
 
     @Override
     public void delete(String name) {
         var unused = call(() -> client.deleteObject(
-                request -> request.bucket(address.bucket()).key(key(name)).overrideConfiguration(within(0))));
+                request -> request.bucket(address.bucket()).key(key(name)).overrideConfiguration(timeoutsFor(0))));
     }
 
     @Override
     public void clean() {
         ListMultipartUploadsResponse begun = call(() -> client.listMultipartUploads(request ->
-                request.bucket(address.bucket()).prefix(address.prefix()).overrideConfiguration(within(0))));
-        Instant old = now(begun).minus(Repository.GRACE);
+                request.bucket(address.bucket()).prefix(address.prefix()).overrideConfiguration(timeoutsFor(0))));
+        Instant old = now(begun).minus(Repository.GRACE_PERIOD);
         begun.uploads().stream()
                 .filter(upload -> upload.initiated().isBefore(old))
                 .forEach(upload -> call(() -> client.abortMultipartUpload(request -> request.bucket(address.bucket())
                         .key(upload.key())
                         .uploadId(upload.uploadId())
-                        .overrideConfiguration(within(0)))));
+                        .overrideConfiguration(timeoutsFor(0)))));
     }
 
     private <T> T call(Supplier<T> request) {
@@ -320,7 +321,7 @@ final class S3Target implements Target {
             Throwable cause = e;
             while (cause.getCause() != null) {
                 cause = cause.getCause();
-                if (cause instanceof Gone || cause instanceof BackupException) {
+                if (cause instanceof SourceFileMissing || cause instanceof BackupException) {
                     throw (RuntimeException) cause;
                 }
             }
@@ -329,12 +330,12 @@ final class S3Target implements Target {
                     ? new BackupException(
                             Reason.REFUSED,
                             "there are no credentials for " + this + ": set AWS_ACCESS_KEY_ID and "
-                                    + "AWS_SECRET_ACCESS_KEY, or have them in ~/.aws/credentials"
-                                    + new AwsSettings(System.getenv()).complaint(),
+                                    + "AWS_SECRET_ACCESS_KEY, or put them in ~/.aws/credentials"
+                                    + new AwsSettings(System.getenv()).missingCredentialsHint(),
                             e)
                     : new BackupException(
                             Reason.UNREACHABLE,
-                            this + " does not answer" + address.where() + ": " + cause.getMessage(),
+                            this + " is unreachable" + address.where() + ": " + cause.getMessage(),
                             e);
         }
     }
@@ -355,34 +356,33 @@ final class S3Target implements Target {
                     e);
         }
         if (kind.equals("nosuchkey")) {
-            return new BackupException(Reason.ABSENT, "a file of the backups in " + this + " is not there any more", e);
+            return new BackupException(Reason.ABSENT, "a file of the backups in " + this + " no longer exists", e);
         }
         if (kind.equals("invalidobjectstate")) {
             return new BackupException(
                     Reason.REFUSED,
-                    "a rule of the bucket has moved files of " + this
-                            + " to an archive: have them restored there first",
+                    "a lifecycle rule has moved files of " + this
+                            + " to an archive: restore them from the archive first",
                     e);
         }
         if (e.isClockSkewException()) {
             return new BackupException(
                     Reason.REFUSED,
-                    this + " refuses the request" + said
-                            + ": the clock of this machine is wrong, or that of the server",
+                    this + " refuses the request" + said + ": this machine's clock or the server's is wrong",
                     e);
         }
         if (e.statusCode() == 401 || e.statusCode() == 403) {
             return new BackupException(
                     Reason.REFUSED,
-                    this + " refuses the request" + said + ": the credentials are wrong, or may not do this. They need "
-                            + "to list, get, put and delete objects",
+                    this + " refuses the request" + said
+                            + ": the credentials are wrong, or lack permission. They must be allowed to list, get, put and delete objects",
                     e);
         }
         String detail =
                 e.awsErrorDetails() == null ? "" : ": " + e.awsErrorDetails().errorMessage();
         return new BackupException(
                 e.statusCode() < 500 ? Reason.REFUSED : Reason.UNREACHABLE,
-                this + (e.statusCode() < 500 ? " refuses the request" : " fails again and again") + said + detail,
+                this + (e.statusCode() < 500 ? " refuses the request" : " keeps failing") + said + detail,
                 e);
     }
 

@@ -13,47 +13,46 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Makes a backup of a cluster whose data is spread over its nodes. Each node {@linkplain #store stores} some shards,
- * and a list of their files, so that these stay. When all have, one node {@linkplain #complete makes} one backup of the
- * lists.
+ * Backs up a sharded cluster. Each node {@linkplain #store uploads} some shards, with a provisional manifest that pins
+ * their files. When all are done, one node {@linkplain #complete combines} the manifests into a backup.
  */
 public final class ShardUpload {
 
     /**
-     * What a node has stored.
+     * The result of one node's upload.
      *
-     * @param list the name of its list
-     * @param files how many files the target had not got
-     * @param bytes what they have together
+     * @param list the name of its provisional manifest
+     * @param files the number of new files
+     * @param bytes their total size
      */
     public record Stored(String list, int files, long bytes) {}
 
-    private final Transfer transfer;
+    private final BackupTransfer transfer;
 
-    private ShardUpload(Transfer transfer) {
+    private ShardUpload(BackupTransfer transfer) {
         this.transfer = transfer;
     }
 
     /**
-     * Stores some shards.
+     * Uploads shards.
      *
-     * @param server which cluster they are of
-     * @param node who has them
-     * @param shards each with a store that nobody writes
+     * @param server the cluster id
+     * @param node the uploading node
+     * @param shards each shard with the directory of a store that is not being written
      */
     public static ShardUpload store(
-            Repository repository, String server, String node, Map<StoredShard, Path> shards, Progress progress)
+            Repository repository, String server, String node, Map<StoredShard, Path> shards, ProgressCallback progress)
             throws IOException {
         Map<StoredFile, Path> files = new HashMap<>();
         for (Map.Entry<StoredShard, Path> shard : shards.entrySet()) {
-            files.putAll(Upload.list(shard.getKey().directory(), shard.getValue()));
+            files.putAll(BackupCreator.list(shard.getKey().directory(), shard.getValue()));
         }
-        Transfer transfer = new Transfer(repository);
+        BackupTransfer transfer = new BackupTransfer(repository);
         Backup backup = new Backup(
                 Instant.now(),
                 server,
                 node,
-                Upload.release(),
+                BackupCreator.release(),
                 0,
                 Duration.ZERO,
                 List.of(),
@@ -63,31 +62,31 @@ public final class ShardUpload {
         return new ShardUpload(transfer);
     }
 
-    /** {@return what was stored, for the node that makes the backup} */
+    /** {@return the result to send to the coordinating node} */
     public Stored stored() {
         return new Stored(transfer.run(), transfer.count(), transfer.bytes());
     }
 
-    /** Keeps the files from being deleted while other nodes are not done. To be called at least each hour. */
+    /** Keeps the files pinned while other nodes are still uploading. Call at least once per hour. */
     public void keep() {
-        transfer.stayFresh();
+        transfer.refreshPins();
     }
 
-    /** Deletes the list, when there is a backup or is to be none. */
+    /** Deletes the provisional manifest, once the backup is complete or abandoned. */
     public void end() {
         transfer.withdraw();
     }
 
     /**
-     * Makes a backup of what all nodes have stored.
+     * Commits a backup from the uploads of all nodes.
      *
-     * @param time all that was acknowledged before is in it
-     * @param node who makes it
-     * @param data the directory of the server, for the tokens
-     * @param keep how long it is kept; zero until somebody deletes it
-     * @throws BackupException if something is not there; then there is no backup
+     * @param time the backup contains every write acknowledged before this time
+     * @param node the coordinating node
+     * @param data the server's directory, which holds the tokens
+     * @param keep the retention period; zero to keep it until deleted
+     * @throws BackupException if a file is missing, in which case no backup is created
      */
-    public static Upload.Result complete(
+    public static BackupCreator.Result complete(
             Repository repository,
             Instant time,
             String server,
@@ -105,17 +104,17 @@ public final class ShardUpload {
         }
         shards.sort(Comparator.comparingInt(StoredShard::from));
         long version = shards.stream().mapToLong(StoredShard::version).max().orElse(0);
-        Transfer transfer = new Transfer(repository);
+        BackupTransfer transfer = new BackupTransfer(repository);
         transfer.store(
-                new Backup(time, server, node, Upload.release(), version, keep, List.of(), List.copyOf(shards)),
-                Upload.tokens(data),
+                new Backup(time, server, node, BackupCreator.release(), version, keep, List.of(), List.copyOf(shards)),
+                BackupCreator.tokens(data),
                 (done, total) -> {});
         transfer.add(files);
-        Upload.Result result = transfer.complete();
+        BackupCreator.Result result = transfer.complete();
         if (result == null) {
             throw new BackupException(Reason.ABSENT, "files that were just stored in " + repository + " are gone");
         }
-        return new Upload.Result(
+        return new BackupCreator.Result(
                 result.id(),
                 result.backup(),
                 result.files() + all.stream().mapToInt(Stored::files).sum(),
@@ -131,7 +130,7 @@ public final class ShardUpload {
     }
 
     private static String elsewhere(Repository repository) {
-        return "what another node has stored is not in " + repository
+        return "the files that another node uploaded are not in " + repository
                 + ": all nodes of a cluster with several shards need the same directory, or S3";
     }
 }

@@ -7,13 +7,12 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A file of a server, as a backup has it.
+ * A file entry in a backup manifest.
  *
- * @param path where it lies in the server's directory
- * @param length its bytes
- * @param sha256 their checksum, in hexadecimal digits; empty if it is not known yet
- * @param stamp which file of which disk it was, and when that was written: a file that has the same path, length and
- *     stamp later need not be read again
+ * @param path its path relative to the server's directory
+ * @param length its size in bytes
+ * @param sha256 its checksum in hexadecimal; empty if not computed yet
+ * @param stamp its modification time and file key. A file with the same path, length and stamp is not read again
  */
 record StoredFile(String path, long length, String sha256, String stamp) {
 
@@ -30,7 +29,7 @@ record StoredFile(String path, long length, String sha256, String stamp) {
         return new StoredFile(path, length, sum, stamp);
     }
 
-    /** Whether the other one is the same file, unchanged. */
+    /** Whether both describe the same, unmodified file. */
     boolean isSame(StoredFile other) {
         return path.equals(other.path) && length == other.length && stamp.equals(other.stamp);
     }

@@ -1,13 +1,13 @@
 package io.stave.server.backup;
 
 /**
- * A shard of a cluster, as a backup has it.
+ * A shard entry in a backup manifest.
  *
- * @param number by which the cluster knows it
- * @param from its first slot
- * @param to the slot behind its last
- * @param node who has stored it
- * @param version the last one in it
+ * @param number the shard's number in the cluster
+ * @param from its first slot, inclusive
+ * @param to its end slot, exclusive
+ * @param node the node that uploaded it
+ * @param version the last version in it
  */
 public record StoredShard(int number, int from, int to, String node, long version) {
 
@@ -16,7 +16,7 @@ public record StoredShard(int number, int from, int to, String node, long versio
         return number == 1;
     }
 
-    /** What the paths of its files begin with. */
+    /** The path prefix of its files. */
     String directory() {
         return "shards/" + number + "/";
     }

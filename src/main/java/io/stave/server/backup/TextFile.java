@@ -7,17 +7,19 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Files that people write by hand: in UTF-8, or as a byte-order mark says, which editors of Windows put before it. */
+/**
+ * Reads hand-edited text files. They are UTF-8 unless a byte-order mark, as added by Windows editors, says otherwise.
+ */
 public final class TextFile {
 
-    /** Stands for bytes that are no text. */
-    public static final char BAD = '\ufffd';
+    /** The character that replaces undecodable bytes. */
+    public static final char REPLACEMENT_CHAR = '\ufffd';
 
-    private static final char MARK = '\ufeff';
+    private static final char BYTE_ORDER_MARK = '\ufeff';
 
     private TextFile() {}
 
-    /** Reads one, without its byte-order mark. */
+    /** Reads a file, dropping any byte-order mark. */
     public static String read(Path file) throws IOException {
         byte[] bytes = bytes(file);
         int first = bytes.length < 2 ? 0 : (bytes[0] & 0xff) << Byte.SIZE | bytes[1] & 0xff;
@@ -25,10 +27,10 @@ public final class TextFile {
                 ? StandardCharsets.UTF_16BE
                 : first == 0xfffe ? StandardCharsets.UTF_16LE : StandardCharsets.UTF_8;
         String text = new String(bytes, charset);
-        return !text.isEmpty() && text.charAt(0) == MARK ? text.substring(1) : text;
+        return !text.isEmpty() && text.charAt(0) == BYTE_ORDER_MARK ? text.substring(1) : text;
     }
 
-    /** Reads a file that somebody has named, which may be a directory: Java does not say which. */
+    /** Reads a user-supplied path. If it is a directory the error names it, unlike the JDK's. */
     public static byte[] bytes(Path file) throws IOException {
         if (Files.isDirectory(file)) {
             throw new FileSystemException(file.toString(), null, "is a directory");

@@ -1,6 +1,6 @@
 /**
- * Backups of a server: what a target holds ({@link io.stave.server.backup.Repository}), how a checkpoint gets there and
- * back, and the schedule of a running server.
+ * Server backups: the repository format ({@link io.stave.server.backup.Repository}), creating and restoring backups,
+ * and scheduling them.
  */
 @NullMarked
 package io.stave.server.backup;

@@ -8,7 +8,7 @@ import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.handoff.HandOffProtocol;
 import io.stave.server.cluster.handoff.HandOffProtocol.Decision;
 import io.stave.server.cluster.members.Invitation;
-import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.members.LocalMembership;
 import io.stave.server.cluster.members.MembershipProtocol;
 import io.stave.server.cluster.members.MembershipProtocol.NodeName;
 import io.stave.server.cluster.members.MembershipProtocol.PrimaryRegion;
@@ -18,12 +18,12 @@ import io.stave.server.cluster.node.HandOffStore;
 import io.stave.server.cluster.node.HandOffStore.Item;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
-import io.stave.server.cluster.wire.Authority;
-import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.CertificateAuthority;
 import io.stave.server.cluster.wire.ControlMessage;
 import io.stave.server.cluster.wire.ControlMessage.Empty;
+import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.cluster.wire.ControlRpc;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.PeerNetwork;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -39,42 +39,43 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Speaks to a cluster in the name of one of its nodes, whose directory it reads: for the command line. If that node is
- * down, another one is asked.
+ * The command line's client for cluster administration. It authenticates with the credentials in a node's data
+ * directory, and falls back to other nodes if that one is down.
  */
 public final class ClusterClient implements AutoCloseable {
 
-    private final Authority authority;
+    private final CertificateAuthority authority;
     private final NodeFile file;
-    private final Network network;
-    private final Control control;
+    private final PeerNetwork network;
+    private final ControlPlane control;
 
     /**
-     * Reads what a node knows of its cluster.
+     * Reads a node's credentials and member list.
      *
      * @param data the server's data directory
-     * @throws IOException if it is in none, or that cannot be read
-     * @throws ServiceException if it was removed from it
+     * @throws IOException if it belongs to no cluster, or cannot be read
+     * @throws ServiceException if the node was removed from its cluster
      */
     public ClusterClient(Path data) throws IOException {
         Path root = NodeDirectory.of(data);
         NodeFile found = NodeFile.read(root);
         if (found == null) {
             throw new NoSuchFileException(
-                    data.toString(), null, "no node of a cluster has run there; name its directory with --data");
+                    data.toString(), null, "not the directory of a cluster node; specify one with --data");
         }
         if (found.state().isOut()) {
             throw new ServiceException(
                     Reason.UNAVAILABLE,
-                    "the node in " + data + " belongs to its cluster no more; ask where a node runs that does");
+                    "the node in " + data + " no longer belongs to its cluster; run this command on a current member");
         }
         this.file = found;
-        this.authority = Authority.read(root);
-        this.network = new Network(null, authority.issue(file.self().getIp()).forClient());
-        this.control = new Control(network);
+        this.authority = CertificateAuthority.read(root);
+        this.network =
+                new PeerNetwork(null, authority.issue(file.self().getIp()).forClient());
+        this.control = new ControlPlane(network);
     }
 
-    /** The node whose directory this is, and then the others that it knows. */
+    /** The directory's own node, followed by its known peers. */
     private List<PeerId> nodes() {
         List<PeerId> nodes = new ArrayList<>(file.members());
         nodes.remove(file.self());
@@ -83,7 +84,7 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     private <Q extends ControlMessage, R extends ControlMessage> R ask(ControlRpc<Q, R> rpc, Q request) {
-        ServiceException last = new ServiceException(Reason.UNAVAILABLE, "the directory names no node");
+        ServiceException last = new ServiceException(Reason.UNAVAILABLE, "the directory lists no nodes");
         for (PeerId node : nodes()) {
             try {
                 return control.ask(node.getEndpoint(), rpc, request).join();
@@ -93,67 +94,66 @@ public final class ClusterClient implements AutoCloseable {
                 }
                 last = refusal;
                 if (refusal.getCause() == null) {
-                    break; // it has answered: the others would say the same
+                    break; // it responded, and the other nodes would give the same error
                 }
             }
         }
         throw last;
     }
 
-    /** {@return how each member is, in the order of their names} */
+    /** {@return the state of each member: the responding node first, then the others by name} */
     public List<MemberState> members() {
         return ask(StateProtocol.MEMBERS, new Empty()).members();
     }
 
-    /** {@return what to give to a node that is to join, good for a day} */
+    /** {@return an invitation for a new node, valid for one day} */
     public String invite() {
         return invite("");
     }
 
-    /** Names the first node that answers for the new one to ask, but not the one that is to leave. */
+    /** The invitation's contact is the first node that responds, other than the one being replaced. */
     private String invite(String leaving) {
         PeerId contact = nodes().stream()
-                .filter(node -> !node.toString().equals(leaving) && answers(node))
+                .filter(node -> !node.toString().equals(leaving) && responds(node))
                 .findFirst()
                 .orElse(file.self());
         return Invitation.of(authority, contact, leaving, Instant.now()).toString();
     }
 
-    private boolean answers(PeerId node) {
+    private boolean responds(PeerId node) {
         return control.ask(node.getEndpoint(), StateProtocol.MEMBERS, new Empty())
                 .handle((answer, failure) -> failure == null)
                 .join();
     }
 
     /**
-     * {@return what to give to a node that is to take the place of a member, which leaves when the new one has the
-     * data}
+     * {@return an invitation for a node that replaces a member, which is removed once the new node has the data}
      *
      * @param member {@code host:port}
      */
-    public String inviteInPlaceOf(String member) {
+    public String inviteReplacement(String member) {
         return invite(ask(MembershipProtocol.FIND, new NodeName(member)).name());
     }
 
     /**
-     * Removes a member. If there are shards, its replicas move to others first, and it leaves when it has none.
+     * Removes a member. In a sharded cluster it is first drained of its replicas.
      *
      * @param member {@code host:port}
-     * @return whether it was removed at once
+     * @return whether it was removed immediately
      */
     public boolean remove(String member) {
         return !ask(MembershipProtocol.REMOVE, new NodeName(member)).draining();
     }
 
-    /** {@return of how many shards a member has a replica} */
+    /** {@return the number of shard replicas on a member} */
     public long replicas(String member) {
         return shards().stream().filter(shard -> shard.nodes().contains(member)).count();
     }
 
     /**
-     * {@return whether the leader says that a node is no member; false while none can be reached}
+     * {@return whether the leader reports that a node is not a member; false while no leader is reachable}
      *
-     * <p>What other nodes know does not count: one that joins knows of no members, and one that has left counts itself.
+     * <p>Other nodes' views are unreliable: a joining node knows no members, and a removed one still counts itself.
      *
      * @param member {@code host:port}
      */
@@ -163,7 +163,7 @@ public final class ClusterClient implements AutoCloseable {
                 var unused = askMember(node.toString(), MembershipProtocol.FIND, new NodeName(member));
                 return false;
             } catch (ServiceException refusal) {
-                if (String.valueOf(refusal.getMessage()).startsWith(Membership.NO_SUCH_NODE)) {
+                if (String.valueOf(refusal.getMessage()).startsWith(LocalMembership.NO_SUCH_NODE)) {
                     return true;
                 }
             }
@@ -171,14 +171,13 @@ public final class ClusterClient implements AutoCloseable {
         return false;
     }
 
-    /** {@return the shards that have data, and where their replicas are} */
+    /** {@return the data shards and the placement of their replicas} */
     public List<ShardInfo> shards() {
         return ask(MembershipProtocol.SHARDS, new Empty()).shards();
     }
 
     /**
-     * {@return writes that a member took without a leader, and that came too late to be applied; the first of them if
-     * there are many}
+     * {@return the first page of a member's rejected hand-offs}
      *
      * @param member {@code host:port}
      */
@@ -187,10 +186,10 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Decides about one of them.
+     * Resolves a rejected hand-off.
      *
-     * @param member that has it
-     * @param apply whether it is written over what is there; else it is forgotten
+     * @param member the node that holds it
+     * @param apply whether to overwrite the key's current value; otherwise the hand-off is dropped
      * @return whether the member had it
      */
     public boolean decide(String member, Item item, boolean apply) {
@@ -208,7 +207,7 @@ public final class ClusterClient implements AutoCloseable {
         }
     }
 
-    /** {@return what a node that was removed has taken without a leader, and the cluster never got; else null} */
+    /** {@return the undelivered hand-offs of a removed node; null if the directory is not that of a removed node} */
     public static @Nullable List<Item> handOffsOfRemoved(Path data) throws IOException {
         Path root = NodeDirectory.of(data);
         NodeFile file = NodeFile.read(root);
@@ -220,25 +219,25 @@ public final class ClusterClient implements AutoCloseable {
     }
 
     /**
-     * Has the data spread over at least so many shards, which takes a while. From then on, keys that are used together
-     * have to lie in one slot.
+     * Starts splitting the data into at least this many shards. From then on, keys that are used together must be in
+     * the same slot.
      */
-    public void divide(int shards) {
-        var unused = ask(MembershipProtocol.DIVIDE, new SplitRequest(shards));
+    public void split(int shards) {
+        var unused = ask(MembershipProtocol.SPLIT, new SplitRequest(shards));
     }
 
     /**
-     * Has the cluster go on without the nodes that do not answer; they never take part again.
+     * Recovers from a loss of quorum by permanently dropping the nodes that do not respond.
      *
-     * @param confirmed whether this is to be done; else it is only said what it would cost
+     * @param confirmed false for a dry run, which only reports what would be lost
      */
     public Loss recover(boolean confirmed) {
         return ask(RecoveryProtocol.RECOVER, new RecoverRequest(confirmed));
     }
 
     /**
-     * Makes another region the primary one. Its nodes then begin to vote one after the other, and those of the former
-     * one end it.
+     * Changes the primary region. Its nodes are promoted to voters one at a time, and those of the former region
+     * demoted.
      */
     public void primary(String region) {
         var unused = ask(MembershipProtocol.PRIMARY, new PrimaryRegion(region));

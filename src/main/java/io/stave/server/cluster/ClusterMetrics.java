@@ -7,12 +7,12 @@ import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.binder.BaseUnits;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.stave.StaveException;
-import io.stave.server.cluster.group.Comparison;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.group.Leadership;
-import io.stave.server.cluster.members.Members;
+import io.stave.server.cluster.group.LeaderTracker;
+import io.stave.server.cluster.group.ReplicaDigestCheck;
+import io.stave.server.cluster.members.PeerMonitor;
+import io.stave.server.cluster.route.MemberSupervisor;
 import io.stave.server.cluster.route.Shards;
-import io.stave.server.cluster.route.Supervisor;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.MemberState.Data;
 import io.stave.server.service.ShardInfo;
@@ -21,15 +21,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The figures of the cluster as this node sees it, as Micrometer meters named {@code stave.cluster.*}. */
+/** This node's view of the cluster, as Micrometer meters named {@code stave.cluster.*}. */
 final class ClusterMetrics implements MeterBinder {
 
     private final GroupContext context;
-    private final Supervisor supervisor;
-    private final Members members;
+    private final MemberSupervisor supervisor;
+    private final PeerMonitor members;
     private final Shards shards;
 
-    ClusterMetrics(Shards shards, Members members) {
+    ClusterMetrics(Shards shards, PeerMonitor members) {
         this.shards = shards;
         this.context = shards.home().context();
         this.supervisor = shards.home().supervisor();
@@ -40,20 +40,20 @@ final class ClusterMetrics implements MeterBinder {
     public void bindTo(MeterRegistry registry) {
         gauge(registry, "members", "members", "Members of the cluster", () -> members.list()
                 .size());
-        gauge(registry, "answering.members", "members", "Members that answer", () -> count(MemberState::answers));
+        gauge(registry, "answering.members", "members", "Members that respond", () -> count(MemberState::answers));
         gauge(
                 registry,
                 "different.members",
                 "members",
-                "Members whose data is not that of the others: raise an alarm if it is not 0",
+                "Members whose data differs from their peers'; alert if not 0",
                 () -> count(member -> member.data() == Data.DIFFERENT));
-        gauge(registry, "shards", "shards", "Shards that the data lies in", () -> shards.list()
+        gauge(registry, "shards", "shards", "Shards that hold data", () -> shards.list()
                 .size());
         gauge(
                 registry,
                 "unled.shards",
                 "shards",
-                "Shards that no node leads as far as this one knows, so that their keys cannot be used",
+                "Shards without a known leader, whose keys are unavailable",
                 () -> shards.list().stream().filter(shard -> !shard.isLed()).count());
         gauge(
                 registry,
@@ -65,48 +65,52 @@ final class ClusterMetrics implements MeterBinder {
                 registry,
                 "handoffs",
                 "handoffs",
-                "Writes that this node keeps until somebody leads the cluster",
+                "Hand-offs on this node that are waiting for a leader",
                 () -> self().handOffs());
         gauge(
                 registry,
                 "refused.handoffs",
                 "handoffs",
-                "Writes that it keeps because they came too late: 'stave cluster handoffs' lists them",
+                "Hand-offs on this node that were rejected as too late; 'stave cluster handoffs' lists them",
                 () -> self().refusedHandOffs());
         gauge(
                 registry,
                 "leads",
                 "",
-                "Whether this node leads, 0 or 1",
-                () -> supervisor.member().leads() ? 1 : 0);
-        gauge(registry, "votes", "", "Whether this node votes, 0 or 1", () -> self().votes() ? 1 : 0);
+                "Whether this node is the leader, 0 or 1",
+                () -> supervisor.member().isLeader() ? 1 : 0);
+        gauge(registry, "votes", "", "Whether this node is a voter, 0 or 1", () -> self().votes() ? 1 : 0);
         gauge(
                 registry,
                 "takes.part",
                 "",
-                "Whether nothing keeps this node from its work, 0 or 1",
+                "Whether this node participates without problems, 0 or 1",
                 () -> supervisor.problem().isEmpty() ? 1 : 0);
         gauge(registry, "behind", "entries", "Entries that this node has not applied yet", () -> self().behind());
         TimeGauge.builder("stave.cluster.behind.time", () -> self().behindMillis(), TimeUnit.MILLISECONDS)
-                .description("Time of the log that this node is behind")
+                .description("Replication lag of this node, in log time")
                 .register(registry);
         TimeGauge.builder("stave.cluster.clock.ahead", () -> self().clockMillis(), TimeUnit.MILLISECONDS)
                 .description("How far this node's clock is ahead of the cluster's time")
                 .register(registry);
-        TimeGauge.builder("stave.cluster.compared", context.comparison(), TimeUnit.MILLISECONDS, Comparison::equalSince)
-                .description("When the data of all members was last found equal, since 1970; 0 if never")
+        TimeGauge.builder(
+                        "stave.cluster.compared",
+                        context.comparison(),
+                        TimeUnit.MILLISECONDS,
+                        ReplicaDigestCheck::equalSince)
+                .description("When the data of all members was last found equal, as Unix time; 0 if never")
                 .register(registry);
         gauge(registry, "log", "entries", "Entries in the log", () -> supervisor
                 .member()
                 .logEntries());
-        gauge(registry, "log.size", BaseUnits.BYTES, "Bytes of the log on the disk", () -> context.node()
+        gauge(registry, "log.size", BaseUnits.BYTES, "Size of the Raft log on disk", () -> context.node()
                 .log()
                 .bytes());
-        FunctionCounter.builder("stave.cluster.elections", context.leadership(), Leadership::elections)
+        FunctionCounter.builder("stave.cluster.elections", context.leadership(), LeaderTracker::elections)
                 .description("Elections that this node has seen")
                 .register(registry);
         FunctionCounter.builder("stave.cluster.snapshots", context.snapshots(), AtomicLong::get)
-                .description("Snapshots taken to shorten the log")
+                .description("Snapshots taken to compact the log")
                 .register(registry);
     }
 
@@ -124,7 +128,7 @@ final class ClusterMetrics implements MeterBinder {
                     try {
                         return value.get();
                     } catch (StaveException e) {
-                        // The stores are being opened again.
+                        // The stores are being reopened.
                         return Double.NaN;
                     }
                 })

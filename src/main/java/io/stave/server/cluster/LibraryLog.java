@@ -1,6 +1,6 @@
 package io.stave.server.cluster;
 
-import io.stave.server.cluster.members.Members;
+import io.stave.server.cluster.members.PeerMonitor;
 import io.stave.server.cluster.wire.RepeatedWarnings;
 import java.lang.System.Logger;
 import java.util.Map;
@@ -19,15 +19,15 @@ import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
 /**
- * Brings to the log of the server what libraries say through SLF4J, as far as it is of use there: warnings and errors,
- * and of the Raft engine errors alone. That a node cannot be reached it repeats each second; {@link Members} says it
- * once. SLF4J finds this class by its name in {@code META-INF/services}.
+ * Forwards libraries' SLF4J warnings and errors to the server log; from JRaft, only errors. JRaft's messages about
+ * unreachable nodes, which repeat every second, are dropped, since {@link PeerMonitor} logs that once. SLF4J finds this
+ * class through {@code META-INF/services}.
  */
 public final class LibraryLog implements SLF4JServiceProvider {
 
-    private static final String ENGINE = "com.alipay.";
+    private static final String JRAFT_PREFIX = "com.alipay.";
 
-    /** What it says when a node is down, or leads no more. */
+    /** What JRaft logs when a node is down or has lost leadership. */
     private static final Pattern EXPECTED =
             Pattern.compile("Fail to (connect|check|start|add|init sending|run ConfigurationChangeDone).*");
 
@@ -35,7 +35,7 @@ public final class LibraryLog implements SLF4JServiceProvider {
     private final IMarkerFactory markers = new BasicMarkerFactory();
     private final MDCAdapter context = new NOPMDCAdapter();
 
-    /** For SLF4J. */
+    /** Called by SLF4J. */
     public LibraryLog() {}
 
     @Override
@@ -60,7 +60,7 @@ public final class LibraryLog implements SLF4JServiceProvider {
 
     @Override
     public void initialize() {
-        // Nothing to prepare.
+        // Nothing to initialize.
     }
 
     private static final class Bridge extends LegacyAbstractLogger {
@@ -69,12 +69,12 @@ public final class LibraryLog implements SLF4JServiceProvider {
 
         private final transient Logger log;
         private final transient RepeatedWarnings repeated = new RepeatedWarnings(System::nanoTime);
-        private final boolean isEngine;
+        private final boolean isJRaft;
 
         Bridge(String name) {
             this.name = name;
             this.log = System.getLogger(name);
-            this.isEngine = name.startsWith(ENGINE);
+            this.isJRaft = name.startsWith(JRAFT_PREFIX);
         }
 
         @Override
@@ -94,7 +94,7 @@ public final class LibraryLog implements SLF4JServiceProvider {
 
         @Override
         public boolean isWarnEnabled() {
-            return !isEngine;
+            return !isJRaft;
         }
 
         @Override
@@ -114,7 +114,7 @@ public final class LibraryLog implements SLF4JServiceProvider {
                 String message,
                 Object @Nullable [] arguments,
                 @Nullable Throwable failure) {
-            if (isEngine && EXPECTED.matcher(message).matches()) {
+            if (isJRaft && EXPECTED.matcher(message).matches()) {
                 return;
             }
             String formatted = MessageFormatter.basicArrayFormat(message, arguments);

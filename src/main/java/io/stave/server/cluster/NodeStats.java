@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The figures of all replicas on a node as those of one store: their sums, and the largest or worst where a sum says
- * nothing. What counts up never goes back, though replicas come and go and their stores are opened again.
+ * Aggregates the statistics of all replicas on a node as if they were one store: sums, or the maximum or worst where a
+ * sum is meaningless. Counters stay monotonic as replicas come and go and their stores are reopened.
  */
 final class NodeStats {
 
@@ -28,22 +28,24 @@ final class NodeStats {
 
     // Guarded by this.
 
-    /** The figures of the stores that were open at the last look. Each open has a report of its own. */
+    /**
+     * The statistics of the stores that were open at the last call. The recovery report identifies one open of a store.
+     */
     private IdentityHashMap<RecoveryReport, Stats> latest = new IdentityHashMap<>();
 
-    /** What those have counted that are closed by now; null if there are none. */
+    /** The accumulated counters of closed stores; null if there are none. */
     private @Nullable Stats ended;
 
     /**
-     * Creates it.
+     * Creates the aggregate.
      *
-     * @param replicas that are on the node now, at least one
+     * @param replicas supplies the node's current replicas, at least one
      */
     NodeStats(Supplier<List<Replica>> replicas) {
         this.replicas = replicas;
     }
 
-    /** The figures of all that are open; null if none is. */
+    /** The aggregated statistics; null if no store is open. */
     synchronized @Nullable Stats get() {
         IdentityHashMap<RecoveryReport, Stats> open = new IdentityHashMap<>();
         for (Replica replica : replicas.get()) {
@@ -51,12 +53,12 @@ final class NodeStats {
                 Stats stats = replica.stats();
                 open.put(stats.recovery(), stats);
             } catch (ServiceException e) {
-                // It is being opened again.
+                // The store is being reopened.
             }
         }
         latest.forEach((opened, stats) -> {
             if (!open.containsKey(opened)) {
-                ended = ended == null ? counted(stats) : sum(ended, counted(stats));
+                ended = ended == null ? countersOnly(stats) : sum(ended, countersOnly(stats));
             }
         });
         latest = open;
@@ -66,7 +68,7 @@ final class NodeStats {
                 .orElse(null);
     }
 
-    /** How the store is that is worst. */
+    /** The health of the least healthy store. */
     StoreHealth health() {
         return replicas.get().stream()
                 .map(Replica::health)
@@ -76,8 +78,8 @@ final class NodeStats {
                 .orElseThrow();
     }
 
-    /** What stays of a store's figures when it is closed. */
-    private static Stats counted(Stats of) {
+    /** Keeps the counters of a closed store and zeroes its gauges. */
+    private static Stats countersOnly(Stats of) {
         return new Stats(
                 of.time(),
                 0,
@@ -95,8 +97,8 @@ final class NodeStats {
                         0),
                 new Stats.Commits(
                         of.commits().bytesWritten(),
-                        counted(of.commits().groupRecords()),
-                        counted(of.commits().forceNanos())),
+                        countersOnly(of.commits().groupRecords()),
+                        countersOnly(of.commits().forceNanos())),
                 new Stats.Merges(
                         of.merges().count(),
                         false,
@@ -108,7 +110,7 @@ final class NodeStats {
                 NO_RECOVERY);
     }
 
-    private static Distribution counted(Distribution of) {
+    private static Distribution countersOnly(Distribution of) {
         return new Distribution(of.count(), of.mean(), 0, 0, 0);
     }
 
@@ -174,7 +176,7 @@ final class NodeStats {
                 a.asyncBytesInFlight() + b.asyncBytesInFlight());
     }
 
-    /** The values are whole numbers. Without rounding, their sum might go back a little when a store is closed. */
+    /** The samples are integers. Without rounding, their sum could decrease slightly when a store is closed. */
     private static Distribution sum(Distribution a, Distribution b) {
         long count = a.count() + b.count();
         long sum = Math.round(a.mean() * a.count()) + Math.round(b.mean() * b.count());

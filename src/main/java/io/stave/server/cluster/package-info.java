@@ -1,8 +1,8 @@
 /**
- * The service on several nodes that hold the same data: {@link io.stave.server.cluster.ReplicatedStore}. The engine is
- * SOFAJRaft; its log and the data lie in stores of Stave ({@link io.stave.server.cluster.group.RaftLog},
- * {@link io.stave.server.replica.Replica}), and its messages pass through Netty
- * ({@link io.stave.server.cluster.wire.Network}).
+ * The clustered service; start with {@link io.stave.server.cluster.ClusterService}. Consensus comes from SOFAJRaft. The
+ * Raft log and the data are kept in Stave stores ({@link io.stave.server.cluster.group.RaftLog},
+ * {@link io.stave.server.replica.Replica}), and messages travel over Netty
+ * ({@link io.stave.server.cluster.wire.PeerNetwork}).
  */
 @NullMarked
 package io.stave.server.cluster;

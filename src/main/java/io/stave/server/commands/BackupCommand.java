@@ -2,17 +2,17 @@ package io.stave.server.commands;
 
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
-import io.stave.cli.terminal.Table;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import io.stave.server.backup.Backup;
+import io.stave.server.backup.BackupCreator;
 import io.stave.server.backup.BackupException;
 import io.stave.server.backup.BackupException.Reason;
+import io.stave.server.backup.BackupRestorer;
+import io.stave.server.backup.BackupVerifier;
 import io.stave.server.backup.Repository;
-import io.stave.server.backup.Restoration;
-import io.stave.server.backup.Upload;
-import io.stave.server.backup.Verification;
 import io.stave.server.run.CheckpointSocket;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,18 +27,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code stave backup}: makes, lists, verifies, restores and deletes backups of a server. */
+/** {@code stave backup}: creates, lists, verifies, restores and deletes server backups. */
 @Command(
         name = "backup",
-        header = "Make and restore backups of a server.",
+        header = "Create and restore backups of a server.",
         description = {
             "",
             "TARGET is a directory, or s3://BUCKET/PREFIX for S3. Credentials come from AWS_ACCESS_KEY_ID and"
-                    + " AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. Behind it, ?endpoint=URL names another server"
-                    + " that speaks the protocol of S3, such as MinIO, Ceph or R2.",
+                    + " AWS_SECRET_ACCESS_KEY, or from ~/.aws/credentials. Append ?endpoint=URL for an S3-compatible server such as MinIO, Ceph or R2.",
             "",
-            "Each backup is complete, and takes only the space of what is new. 'stave serve --backup TARGET' makes one"
-                    + " each hour.",
+            "Each backup is a full backup, but only new files take up space. 'stave serve --backup TARGET' creates one every hour.",
             ""
         },
         subcommands = {
@@ -65,8 +63,8 @@ public final class BackupCommand {
             description = "Show this help.")
     private boolean help;
 
-    /** What all of them have. */
-    abstract static class OnTarget implements Callable<Integer> {
+    /** The base class of the subcommands, which all operate on a target. */
+    abstract static class TargetCommand implements Callable<Integer> {
 
         final Terminal terminal;
 
@@ -79,24 +77,24 @@ public final class BackupCommand {
                 description = "Show this help.")
         private boolean help;
 
-        OnTarget(Terminal terminal) {
+        TargetCommand(Terminal terminal) {
             this.terminal = terminal;
         }
 
-        abstract void run(Repository repository, Progress progress) throws IOException;
+        abstract void run(Repository repository, ProgressReporter progress) throws IOException;
 
         boolean creates() {
             return false;
         }
 
-        /** Refuses a target before anything is done there. */
+        /** Validates the target before it is opened. */
         void check(String address) throws IOException {}
 
         @Override
         public final Integer call() throws IOException {
-            check(Typed.target("TARGET", target));
-            try (Progress progress = new Progress(terminal);
-                    Repository repository = Repository.open(Typed.target("TARGET", target), creates())) {
+            check(OptionValues.target("TARGET", target));
+            try (ProgressReporter progress = new ProgressReporter(terminal);
+                    Repository repository = Repository.open(OptionValues.target("TARGET", target), creates())) {
                 run(repository, progress);
                 return ExitCode.OK;
             } catch (BackupException e) {
@@ -113,14 +111,13 @@ public final class BackupCommand {
     /** {@code stave backup create}. */
     @Command(
             name = "create",
-            header = "Make a backup of a running server.",
+            header = "Create a backup of a running server.",
             description = {
                 "",
-                "It has all that was acknowledged before. Only what TARGET lacks is stored there. In a cluster with several"
-                        + " shards, each node stores its part itself, and has to reach TARGET.",
+                "The backup contains every write acknowledged so far. Only files that TARGET lacks are uploaded. In a sharded cluster each node uploads its own shards and needs access to TARGET.",
                 ""
             })
-    public static final class Create extends OnTarget {
+    public static final class Create extends TargetCommand {
 
         @Option(
                 names = "--data",
@@ -132,10 +129,9 @@ public final class BackupCommand {
         @Option(
                 names = "--keep",
                 paramLabel = "TIME",
-                description = "Delete the backup after so long, as 12h or 30d. Default: it stays.")
+                description = "Retention period, such as 12h or 30d. Default: keep until deleted.")
         private @Nullable String keep;
 
-        /** Writes to a terminal. */
         public Create(Terminal terminal) {
             super(terminal);
         }
@@ -152,14 +148,14 @@ public final class BackupCommand {
         }
 
         @Override
-        void run(Repository repository, Progress progress) {
-            Duration kept = keep == null ? Duration.ZERO : Typed.time("--keep", keep);
-            boolean isSpread = CheckpointSocket.isSpread(data);
+        void run(Repository repository, ProgressReporter progress) {
+            Duration kept = keep == null ? Duration.ZERO : OptionValues.time("--keep", keep);
+            boolean isSpread = CheckpointSocket.isSharded(data);
             progress.begin("making a backup in " + repository);
-            Upload.Result result = repository.makeRoomFor(
+            BackupCreator.Result result = repository.makeRoomFor(
                     () -> isSpread
-                            ? CheckpointSocket.back(data, repository, kept, progress::at)
-                            : Upload.run(repository, () -> CheckpointSocket.ask(data), kept, progress::at),
+                            ? CheckpointSocket.createBackup(data, repository, kept, progress::at)
+                            : BackupCreator.run(repository, () -> CheckpointSocket.call(data), kept, progress::at),
                     e -> terminal.err().println("stave: old backups were not deleted: " + e.getMessage()));
             progress.close();
             print(result.id() + " holds " + Units.bytes(result.backup().bytes()) + " up to version "
@@ -169,21 +165,20 @@ public final class BackupCommand {
 
     /** {@code stave backup list}. */
     @Command(name = "list", header = "List the backups: name, time, size and version.")
-    public static final class ListAll extends OnTarget {
+    public static final class ListAll extends TargetCommand {
 
-        /** Writes to a terminal. */
         public ListAll(Terminal terminal) {
             super(terminal);
         }
 
         @Override
-        void run(Repository repository, Progress progress) {
+        void run(Repository repository, ProgressReporter progress) {
             List<String> ids = repository.list();
             Map<String, String[]> rows = new ConcurrentSkipListMap<>();
             repository
                     .readEach(ids, (id, backup) -> rows.put(id, row(id, backup)))
                     .forEach(id -> rows.put(id, new String[] {id, "damaged", "", "", "", ""}));
-            Table table = new Table("BACKUP", "TIME", ">SIZE", ">VERSION", "OF", "KEPT");
+            TextTable table = new TextTable("BACKUP", "TIME", ">SIZE", ">VERSION", "OF", "KEPT");
             rows.values().forEach(table::row);
             if (!table.isEmpty()) {
                 table.lines(terminal.outStyle()).forEach(this::print);
@@ -203,7 +198,7 @@ public final class BackupCommand {
             };
         }
 
-        /** In the largest unit that says it exactly. */
+        /** Formats the retention period in the largest unit that represents it exactly. */
         static String kept(Duration keep) {
             long seconds = keep.toSeconds();
             if (keep.isZero()) {
@@ -220,27 +215,23 @@ public final class BackupCommand {
     @Command(
             name = "verify",
             header = "Read backups from the target and check every checksum.",
-            description = {"", "Exits with 3 and names the backups that are damaged, if there are any.", ""})
-    public static final class Verify extends OnTarget {
+            description = {"", "Exits with 3 and lists the damaged backups, if there are any.", ""})
+    public static final class Verify extends TargetCommand {
 
-        @Parameters(
-                index = "1..*",
-                paramLabel = "BACKUP",
-                description = "The backups, or how their names begin. Default: all.")
+        @Parameters(index = "1..*", paramLabel = "BACKUP", description = "Backup names or name prefixes. Default: all.")
         private List<String> backups = new ArrayList<>();
 
-        /** Writes to a terminal. */
         public Verify(Terminal terminal) {
             super(terminal);
         }
 
         @Override
-        void run(Repository repository, Progress progress) {
+        void run(Repository repository, ProgressReporter progress) {
             List<String> ids = backups.isEmpty()
                     ? repository.list()
                     : backups.stream().map(repository::find).toList();
             progress.begin("verifying " + Units.counted(ids.size(), "backup") + " in " + repository);
-            Map<String, String> damages = Verification.run(repository, ids, progress::at);
+            Map<String, String> damages = BackupVerifier.run(repository, ids, progress::at);
             progress.close();
             for (String id : ids) {
                 print(id + "  " + damages.getOrDefault(id, "good"));
@@ -258,17 +249,16 @@ public final class BackupCommand {
             header = "Restore a backup into the directory of a new server.",
             description = {
                 "",
-                "Then 'stave serve' starts there with its data, or 'stave cluster create' founds a cluster with it. A"
-                        + " restore that was ended early goes on when it is called again.",
+                "Then run 'stave serve' in that directory, or 'stave cluster create' to start a cluster from it. An interrupted restore resumes when it is run again.",
                 ""
             })
-    public static final class Restore extends OnTarget {
+    public static final class Restore extends TargetCommand {
 
         @Parameters(
                 index = "1",
                 arity = "0..1",
                 paramLabel = "BACKUP",
-                description = "The backup, or how its name begins. Default: the newest.")
+                description = "Backup name or name prefix. Default: the newest.")
         private @Nullable String backup;
 
         @Option(
@@ -278,19 +268,18 @@ public final class BackupCommand {
                 description = "Directory for the new server. Default: $$STAVE_DATA, or else stave-data.")
         private Path data = Path.of("stave-data");
 
-        /** Writes to a terminal. */
         public Restore(Terminal terminal) {
             super(terminal);
         }
 
         @Override
-        void run(Repository repository, Progress progress) throws IOException {
+        void run(Repository repository, ProgressReporter progress) throws IOException {
             String id = repository.find(backup);
             Backup found = repository.read(id);
             progress.begin("restoring " + id);
-            Restoration.run(repository, found, data, progress::at);
+            BackupRestorer.run(repository, found, data, progress::at);
             progress.close();
-            print(data + " has " + Units.bytes(found.bytes()) + " of " + found.time() + ", up to version "
+            print(data + " has " + Units.bytes(found.bytes()) + " from " + found.time() + ", up to version "
                     + Units.count(found.version()));
             print("Start a server there: stave serve --data " + data);
         }
@@ -300,28 +289,27 @@ public final class BackupCommand {
     @Command(
             name = "delete",
             header = "Delete backups.",
-            description = {"", "The space of what no other backup needs is free a day later.", ""})
-    public static final class Delete extends OnTarget {
+            description = {"", "Files that no other backup needs are freed a day later.", ""})
+    public static final class Delete extends TargetCommand {
 
         @Parameters(
                 index = "1..*",
                 arity = "1..*",
                 paramLabel = "BACKUP",
-                description = "The backups, or how their names begin.")
+                description = "Backup names or name prefixes.")
         private List<String> backups = new ArrayList<>();
 
-        /** Writes to a terminal. */
         public Delete(Terminal terminal) {
             super(terminal);
         }
 
         @Override
-        void run(Repository repository, Progress progress) {
+        void run(Repository repository, ProgressReporter progress) {
             for (String id : backups.stream().map(repository::find).toList()) {
                 repository.delete(id);
                 print("deleted " + id);
             }
-            repository.sweep();
+            repository.collectGarbage();
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.stave.server.commands;
 
 import io.stave.cli.terminal.Terminal;
-import io.stave.server.backup.Restoration;
+import io.stave.server.backup.BackupRestorer;
+import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;
-import io.stave.server.cluster.Founding;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.ShardInfo;
@@ -15,14 +15,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code stave cluster}: founds a cluster, shows it, and changes who belongs to it. */
+/** {@code stave cluster}: creates and inspects a cluster, and changes its membership. */
 @Command(
         name = "cluster",
-        header = "Run a server on several machines that hold the same data.",
+        header = "Create and manage a cluster of replicated servers.",
         description = {
             "",
-            "Found a cluster once, start its first node with 'stave serve', and have others join. With three"
-                    + " nodes, what is acknowledged survives the loss of any of them.",
+            "Create a cluster once, start its first node with 'stave serve', then join the other nodes. With three nodes, acknowledged writes survive the loss of any one.",
             ""
         },
         subcommands = {
@@ -45,7 +44,7 @@ import picocli.CommandLine.Parameters;
             "  stave serve                                   on that machine",
             "  stave serve --join 10.0.0.1:7380/SECRET       on the others",
             "  stave cluster status",
-            "  stave cluster tour                            three nodes here, for a try"
+            "  stave cluster tour                            try a local three-node cluster"
         })
 public final class ClusterCommand {
 
@@ -55,16 +54,15 @@ public final class ClusterCommand {
             description = "Show this help.")
     private boolean help;
 
-    private static final int MOST_SHARDS = 256;
+    private static final int MAX_SHARDS = 256;
 
     /** {@code stave cluster create}. */
     @Command(
             name = "create",
-            header = "Found a cluster, with this machine as its first node.",
+            header = "Create a cluster, with this machine as its first node.",
             description = {
                 "",
-                "To be done once, while no server runs in the directory. What a server on its own has stored"
-                        + " there becomes the data of the cluster.",
+                "Run this once, while no server is running in the directory. A standalone server's data in it becomes the cluster's data.",
                 ""
             })
     public static final class Create extends NodeCommand {
@@ -72,12 +70,11 @@ public final class ClusterCommand {
         @Option(
                 names = "--cluster-address",
                 paramLabel = "HOST:PORT",
-                defaultValue = "127.0.0.1:" + Founding.PORT,
-                description = "Where the other nodes will reach this one. Default: 127.0.0.1:" + Founding.PORT
-                        + ", for nodes on this machine alone.")
+                defaultValue = "127.0.0.1:" + ClusterBootstrap.PORT,
+                description = "The address at which peers reach this node. Default: 127.0.0.1:" + ClusterBootstrap.PORT
+                        + ", reachable only from this machine.")
         private String address = "";
 
-        /** Writes to a terminal. */
         public Create(Terminal terminal) {
             super(terminal);
         }
@@ -85,42 +82,41 @@ public final class ClusterCommand {
         @Override
         void run() throws IOException, InterruptedException {
             if (!NodeDirectory.isNode(data)) {
-                Founding.requireFree(address);
+                ClusterBootstrap.requireFree(address);
             }
-            if (Restoration.isIncomplete(data)) {
-                throw new IllegalStateException("a backup was being restored into " + data
-                        + " and is not complete: call 'stave backup restore' again");
+            if (BackupRestorer.isIncomplete(data)) {
+                throw new IllegalStateException(
+                        "the restore into " + data + " is not complete: run 'stave backup restore' again");
             }
             boolean moved = Files.exists(data.resolve("store"));
             var unused = Files.createDirectories(data);
-            String word = Founding.found(data, address);
-            Restoration.giveToServer(NodeDirectory.of(data), data);
+            String word = ClusterBootstrap.create(data, address);
+            BackupRestorer.chownToServer(NodeDirectory.of(data), data);
             print(
-                    "A cluster is founded in " + data + (moved ? ", with the data that was there." : "."),
+                    "Created a cluster in " + data + (moved ? ", with the existing data." : "."),
                     "",
                     "Start its first node:",
-                    "  stave serve" + ofData(),
+                    "  stave serve" + dataOption(),
                     "");
             if (address.startsWith("127.")) {
                 print(
-                        "Only nodes on this machine can join it, for a try:",
+                        "Only nodes on this machine can join it. To try that:",
                         "  stave serve --data node-2 --http-port 7479 --redis-port 6479 --join " + word,
-                        "For others, found it with --cluster-address and an address that they reach.");
+                        "For other machines, create it with a --cluster-address that they can reach.");
             } else {
                 print("Then, on each other machine:", "  stave serve --join " + word);
             }
-            print("", "The secret in it is good for a day; 'stave cluster add" + ofData() + "' prints a new one.");
+            print("", "The secret is valid for a day; 'stave cluster add" + dataOption() + "' prints a new one.");
         }
     }
 
     /** {@code stave cluster add}. */
     @Command(
             name = "add",
-            header = "Print the command that has another node join.",
-            description = {"", "The secret in it is good for a day, for any number of nodes.", ""})
+            header = "Print the command that joins another node to the cluster.",
+            description = {"", "The secret is valid for a day, for any number of nodes.", ""})
     public static final class Add extends NodeCommand {
 
-        /** Writes to a terminal. */
         public Add(Terminal terminal) {
             super(terminal);
         }
@@ -139,16 +135,14 @@ public final class ClusterCommand {
             header = "Remove a node.",
             description = {
                 "",
-                "The others go on with the data. If it is spread over shards, the node's part moves to others first."
-                        + " A node that was removed never votes or answers again.",
+                "The remaining nodes keep the data. In a sharded cluster, the node's replicas are moved first. A removed node never votes or serves requests again.",
                 ""
             })
     public static final class Remove extends NodeCommand {
 
-        @Parameters(paramLabel = "HOST:PORT", description = "The node, as 'stave cluster status' names it.")
+        @Parameters(paramLabel = "HOST:PORT", description = "The node, as shown by 'stave cluster status'.")
         private String node = "";
 
-        /** Writes to a terminal. */
         public Remove(Terminal terminal) {
             super(terminal);
         }
@@ -160,7 +154,7 @@ public final class ClusterCommand {
                 for (boolean isOut = cluster.remove(node); !isOut; isOut = cluster.hasLeft(node)) {
                     long left = cluster.replicas(node);
                     if (left > 0 && left != before) {
-                        print("its data moves, " + left + (left == 1 ? " shard is" : " shards are") + " left");
+                        print("moving its data, " + left + (left == 1 ? " shard is" : " shards are") + " left");
                         before = left;
                     }
                     TimeUnit.SECONDS.sleep(1);
@@ -173,42 +167,39 @@ public final class ClusterCommand {
     /** {@code stave cluster shards}. */
     @Command(
             name = "shards",
-            header = "Spread the data over several shards.",
+            header = "Split the data into several shards.",
             description = {
                 "",
-                "With one shard, the default, all nodes have all data, and one of them orders all writes. With more, each"
-                        + " shard has three replicas, and different nodes lead. From then on, keys that are used"
-                        + " together, as in a transaction, have to lie in one slot, and this cannot be undone.",
+                "With one shard, the default, every node has all the data and one leader orders all writes. With more, each shard has three replicas and its own leader. Keys used together, as in a transaction, must then be in the same slot. Splitting cannot be undone.",
                 ""
             })
     public static final class Shards extends NodeCommand {
 
-        @Parameters(paramLabel = "COUNT", description = "How many there are to be at least.")
+        @Parameters(paramLabel = "COUNT", description = "The minimum number of shards.")
         private int count;
 
-        /** Writes to a terminal. */
         public Shards(Terminal terminal) {
             super(terminal);
         }
 
         @Override
         void run() throws IOException, InterruptedException {
-            if (count < 1 || count > MOST_SHARDS) {
-                throw new IllegalArgumentException("there can be 1 to " + MOST_SHARDS + " shards, not " + count);
+            if (count < 1 || count > MAX_SHARDS) {
+                throw new IllegalArgumentException("there can be 1 to " + MAX_SHARDS + " shards, not " + count);
             }
             try (ClusterClient cluster = new ClusterClient(data)) {
-                cluster.divide(count);
+                cluster.split(count);
                 int before = 0;
                 List<ShardInfo> shards = cluster.shards();
                 while (shards.size() < count || shards.stream().anyMatch(shard -> shard.number() == 1)) {
                     if (shards.size() != before) {
                         before = shards.size();
-                        print("the data is being spread, " + before + " of " + count);
+                        print("splitting shards, " + before + " of " + count);
                     }
                     TimeUnit.SECONDS.sleep(1);
                     shards = cluster.shards();
                 }
-                print("The data lies in " + shards.size() + " shards; 'stave cluster status" + ofData()
+                print("The data is in " + shards.size() + " shards; 'stave cluster status" + dataOption()
                         + "' shows where.");
             }
         }
@@ -217,20 +208,17 @@ public final class ClusterCommand {
     /** {@code stave cluster primary}. */
     @Command(
             name = "primary",
-            header = "Have the nodes of another region vote and lead.",
+            header = "Make another region the primary, whose nodes vote and lead.",
             description = {
                 "",
-                "Writes then need a majority of the nodes there, and no others. The nodes of the former primary region"
-                        + " keep the data. Clients go on meanwhile, and nothing is lost. If the former region is lost,"
-                        + " this needs 'stave cluster recover'.",
+                "Writes then need only a majority of that region's nodes. The former primary region keeps replicating the data. Clients are served throughout, and nothing is lost. If the former region is down, use 'stave cluster recover' instead.",
                 ""
             })
     public static final class Primary extends NodeCommand {
 
-        @Parameters(paramLabel = "REGION", description = "As 'stave cluster status' names it.")
+        @Parameters(paramLabel = "REGION", description = "As shown by 'stave cluster status'.")
         private String region = "";
 
-        /** Writes to a terminal. */
         public Primary(Terminal terminal) {
             super(terminal);
         }
@@ -255,14 +243,13 @@ public final class ClusterCommand {
     /** {@code stave cluster replace}. */
     @Command(
             name = "replace",
-            header = "Print the command that has a new node take the place of another.",
-            description = {"", "The old one leaves when the new one has all data; it may be down already.", ""})
+            header = "Print the command that joins a new node as a replacement for another.",
+            description = {"", "The old node is removed once the new one has caught up. It may already be down.", ""})
     public static final class Replace extends NodeCommand {
 
-        @Parameters(paramLabel = "HOST:PORT", description = "The node to replace, as 'stave cluster status' names it.")
+        @Parameters(paramLabel = "HOST:PORT", description = "The node to replace, as shown by 'stave cluster status'.")
         private String node = "";
 
-        /** Writes to a terminal. */
         public Replace(Terminal terminal) {
             super(terminal);
         }
@@ -270,7 +257,7 @@ public final class ClusterCommand {
         @Override
         void run() throws IOException {
             try (ClusterClient cluster = new ClusterClient(data)) {
-                print("stave serve --join " + cluster.inviteInPlaceOf(node));
+                print("stave serve --join " + cluster.inviteReplacement(node));
             }
         }
     }

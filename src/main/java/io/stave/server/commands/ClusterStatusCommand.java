@@ -1,8 +1,8 @@
 package io.stave.server.commands;
 
-import io.stave.cli.terminal.Table;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
+import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import io.stave.server.cluster.ClusterClient;
 import io.stave.server.service.MemberState;
@@ -20,10 +20,9 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 
 /** {@code stave cluster status}. */
-@Command(name = "status", header = "Show the nodes: who leads, who is behind, whose disk is full.")
+@Command(name = "status", header = "Show each node's role, replication lag and disk usage.")
 public final class ClusterStatusCommand extends NodeCommand {
 
-    /** Writes to a terminal. */
     public ClusterStatusCommand(Terminal terminal) {
         super(terminal);
     }
@@ -37,9 +36,10 @@ public final class ClusterStatusCommand extends NodeCommand {
             shards = cluster.shards();
         }
         boolean inRegions = members.stream().anyMatch(member -> !member.region().isEmpty());
-        Table table = inRegions
-                ? new Table("NODE", "REGION", "STATE", ">BEHIND", ">USED", ">FREE", "DATA", "HTTP", "REDIS", "RELEASE")
-                : new Table("NODE", "STATE", ">BEHIND", ">USED", ">FREE", "DATA", "HTTP", "REDIS", "RELEASE");
+        TextTable table = inRegions
+                ? new TextTable(
+                        "NODE", "REGION", "STATE", ">BEHIND", ">USED", ">FREE", "DATA", "HTTP", "REDIS", "RELEASE")
+                : new TextTable("NODE", "STATE", ">BEHIND", ">USED", ">FREE", "DATA", "HTTP", "REDIS", "RELEASE");
         for (MemberState member : members) {
             List<String> cells = new ArrayList<>(List.of(
                     member.node(),
@@ -68,7 +68,7 @@ public final class ClusterStatusCommand extends NodeCommand {
                 members.stream().mapToLong(MemberState::comparedAt).max().orElse(0);
         if (compared > 0) {
             Duration since = Duration.ofMillis(Math.max(0, System.currentTimeMillis() - compared));
-            print("", "All data was last found equal " + Units.duration(since) + " ago.");
+            print("", "All replicas were last verified equal " + Units.duration(since) + " ago.");
         }
         members.stream()
                 .filter(member -> !member.problem().isEmpty())
@@ -86,17 +86,17 @@ public final class ClusterStatusCommand extends NodeCommand {
                 up < needed
                         ? "No majority: " + needed + " nodes have to be up to read and write."
                         : spare < 0
-                                ? "Some requests wait until more nodes are well."
+                                ? "Some requests wait until more nodes are healthy."
                                 : up == needed
                                         ? "Every node that is up is needed"
                                                 + (voters.size() < 3 ? "; three nodes survive the loss of one." : ".")
                                         : spare == 0
                                                 ? "Some requests wait if 1 more node is lost."
-                                                : "Reads and writes go on if " + spare + " more "
+                                                : "Reads and writes continue if " + spare + " more "
                                                         + (spare == 1 ? "node is" : "nodes are") + " lost.");
     }
 
-    /** How far the regions are behind whose nodes do not vote. */
+    /** Prints the replication lag of each non-voting region. */
     private void showRegions(List<MemberState> members) {
         Map<String, List<MemberState>> others = members.stream()
                 .filter(member -> !member.votes() && !member.region().isEmpty())
@@ -111,7 +111,7 @@ public final class ClusterStatusCommand extends NodeCommand {
                                             ? " has all data."
                                             : " is " + Units.count(node.behind()) + " entries behind, "
                                                     + Units.duration(Duration.ofMillis(node.behindMillis())) + ".")
-                                    .orElse(" does not answer."));
+                                    .orElse(" is unreachable."));
         });
     }
 
@@ -122,7 +122,10 @@ public final class ClusterStatusCommand extends NodeCommand {
                         "", member.node() + " keeps " + writes(member.handOffs()) + " until a leader can be reached."));
         long refused = members.stream().mapToLong(MemberState::refusedHandOffs).sum();
         if (refused > 0) {
-            print("", writes(refused) + " came too late to be applied: see 'stave cluster handoffs" + ofData() + "'.");
+            print(
+                    "",
+                    writes(refused) + " arrived too late to be applied: see 'stave cluster handoffs" + dataOption()
+                            + "'.");
         }
     }
 
@@ -130,12 +133,12 @@ public final class ClusterStatusCommand extends NodeCommand {
         return Units.count(count) + (count == 1 ? " write" : " writes");
     }
 
-    /** Where the data is, if not all nodes have all. */
+    /** Prints the shard placement, if the cluster is sharded. */
     private void show(List<ShardInfo> shards) {
         if (shards.size() == 1 && shards.get(0).isEverywhere()) {
             return;
         }
-        Table table = new Table(">SHARD", "SLOTS", "LEADS", "FOLLOW");
+        TextTable table = new TextTable(">SHARD", "SLOTS", "LEADS", "FOLLOW");
         for (ShardInfo shard : shards) {
             List<String> nodes = shard.nodes();
             int first = shard.isLed() ? 1 : 0;
@@ -165,7 +168,7 @@ public final class ClusterStatusCommand extends NodeCommand {
         return member.participation() == Participation.STOPPED ? "stopped" : member.votes() ? "follows" : "learns";
     }
 
-    /** A node that has not answered yet has not said either. */
+    /** The size is unknown for a node that has never responded. */
     private static String bytes(MemberState member, long bytes) {
         return bytes == 0 && !member.answers() ? "?" : Units.bytes(bytes);
     }
@@ -178,7 +181,7 @@ public final class ClusterStatusCommand extends NodeCommand {
         };
     }
 
-    /** Only the port where the address is that of the node, so that the line fits a terminal. */
+    /** Omits the host if it is the node's own, so that the line fits a terminal. */
     private static String port(MemberState member, String address) {
         String host = member.node().substring(0, member.node().lastIndexOf(':'));
         return address.startsWith(host + ":") ? address.substring(host.length()) : address;

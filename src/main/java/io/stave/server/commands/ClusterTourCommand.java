@@ -2,12 +2,12 @@ package io.stave.server.commands;
 
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
-import io.stave.cli.terminal.Table;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
+import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
+import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;
-import io.stave.server.cluster.Founding;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.ServiceException;
 import java.io.IOException;
@@ -24,24 +24,23 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code stave cluster tour}: kills the leader of three nodes while clients write, and looks for what is lost. */
+/**
+ * {@code stave cluster tour}: kills the leader of a three-node cluster under write load, then checks for lost writes.
+ */
 @Command(
         name = "tour",
-        header = "Start three nodes here, kill the leader, and show that no data is lost.",
+        header = "Start three local nodes, kill the leader, and show that no data is lost.",
         description = {
             "",
-            "The nodes are processes of their own and speak to each other over 127.0.0.1. Eight clients write"
-                    + " over HTTP; the node that leads is killed with SIGKILL, and started again later. At the end"
-                    + " every acknowledged write is looked for on each node. Takes about half a minute, and leaves"
-                    + " nothing behind.",
+            "The nodes are separate processes that communicate over 127.0.0.1. While eight clients write over HTTP, the leader is killed with SIGKILL and later restarted. Finally, every acknowledged write is checked on each node. Takes about half a minute and leaves nothing behind.",
             ""
         })
 public final class ClusterTourCommand implements Callable<Integer> {
 
     private static final int NODES = 3;
     private static final int WRITES = 5_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
-    private static final int PAUSE_MILLIS = 50;
+    private static final Duration STEP_TIMEOUT = Duration.ofSeconds(60);
+    private static final int POLL_INTERVAL_MILLIS = 50;
 
     private final Terminal terminal;
     private final List<TourNode> nodes = new ArrayList<>();
@@ -52,7 +51,6 @@ public final class ClusterTourCommand implements Callable<Integer> {
             description = "Show this help.")
     private boolean help;
 
-    /** Writes to a terminal. */
     public ClusterTourCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -62,7 +60,7 @@ public final class ClusterTourCommand implements Callable<Integer> {
         Path root = Files.createTempDirectory("stave-cluster-tour");
         Thread cleaner = new Thread(() -> clean(root), "stave-tour-end");
         Runtime.getRuntime().addShutdownHook(cleaner);
-        try (Progress progress = new Progress(terminal)) {
+        try (ProgressReporter progress = new ProgressReporter(terminal)) {
             return run(root, progress);
         } catch (ServiceException | IllegalStateException e) {
             throw new CommandException(ExitCode.FAILED, String.valueOf(e.getMessage()));
@@ -72,41 +70,41 @@ public final class ClusterTourCommand implements Callable<Integer> {
         }
     }
 
-    private int run(Path root, Progress progress) throws IOException, InterruptedException {
+    private int run(Path root, ProgressReporter progress) throws IOException, InterruptedException {
         progress.step("three nodes start, and form a cluster");
         Path first = Files.createDirectory(root.resolve("node-1"));
-        String word = Founding.found(first, "127.0.0.1:" + TourNode.freePort());
+        String word = ClusterBootstrap.create(first, "127.0.0.1:" + TourNode.freePort());
         nodes.add(TourNode.start(first, List.of()));
         for (int i = 2; i <= NODES; i++) {
             nodes.add(TourNode.start(root.resolve("node-" + i), List.of("--join", word)));
         }
         try (ClusterClient cluster = new ClusterClient(first);
                 TourClients clients = new TourClients(nodes)) {
-            await("the cluster does not come up", () -> isWhole(cluster));
+            await("the cluster does not come up", () -> isHealthy(cluster));
 
             progress.step("eight clients write");
             clients.start();
             await("nothing is written", () -> clients.acknowledged() >= WRITES);
 
             int leads = leader(cluster);
-            progress.step("the leader is killed, and the clients go on");
+            progress.step("the leader is killed, and the clients keep writing");
             nodes.get(leads).kill();
             clients.mark();
             await("nothing is written after the leader's death", () -> clients.sinceMark() >= WRITES);
 
             progress.step("the killed node starts again, and catches up");
             nodes.set(leads, nodes.get(leads).restart());
-            await("the killed node does not come back", () -> isWhole(cluster));
+            await("the killed node does not come back", () -> isHealthy(cluster));
             clients.stop();
-            await("the nodes do not catch up", () -> isWhole(cluster));
+            await("the nodes do not catch up", () -> isHealthy(cluster));
 
-            progress.step("every acknowledged write is looked for on each node");
+            progress.step("every acknowledged write is checked on each node");
             return compare(clients, leads);
         }
     }
 
     private int compare(TourClients clients, int killed) throws InterruptedException {
-        Table table = new Table("NODE", "", ">ACKNOWLEDGED", ">FOUND", ">LOST");
+        TextTable table = new TextTable("NODE", "", ">ACKNOWLEDGED", ">FOUND", ">LOST");
         long lost = 0;
         for (int i = 0; i < nodes.size(); i++) {
             long found = clients.found(nodes.get(i));
@@ -130,14 +128,14 @@ public final class ClusterTourCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private static boolean isWhole(ClusterClient cluster) {
+    private static boolean isHealthy(ClusterClient cluster) {
         try {
             List<MemberState> members = cluster.members();
             return members.size() == NODES
                     && members.stream().anyMatch(MemberState::leads)
                     && members.stream().allMatch(member -> member.answers() && member.behind() < WRITES / 10);
         } catch (ServiceException e) {
-            return false; // its node is not up yet
+            return false; // the contacted node is not up yet
         }
     }
 
@@ -152,17 +150,17 @@ public final class ClusterTourCommand implements Callable<Integer> {
                 return i;
             }
         }
-        throw new IllegalStateException("nobody knows the leader " + leader);
+        throw new IllegalStateException("unknown leader " + leader);
     }
 
     private void await(String otherwise, BooleanSupplier condition) throws InterruptedException {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + STEP_TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
-                throw new IllegalStateException(otherwise + "; the nodes said:\n"
+                throw new IllegalStateException(otherwise + "; node logs:\n"
                         + String.join("\n", nodes.stream().map(TourNode::log).toList()));
             }
-            Thread.sleep(PAUSE_MILLIS);
+            Thread.sleep(POLL_INTERVAL_MILLIS);
         }
     }
 

@@ -17,17 +17,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The file that {@code --config} names, as people write it: a line for each option.
+ * Parses the {@code --config} file, which has one option per line.
  *
  * <pre>
- * # A comment; also behind a value, and with ; or !
+ * # A comment; also after a value, and with ; or !
  * http-port = 7379            HTTP_PORT: 7379 is the same
  * data = "/srv/my data"       so is 'my data', or my data
  * </pre>
  *
- * <p>A backslash goes before a character that is only meant to be itself, or before the end of a line that goes on in
- * the next one. What may be meant in two ways is refused: a server that takes a comment for the name of its directory
- * would start without its data.
+ * <p>A backslash escapes the next character or continues the line. Ambiguous input is rejected: a server that mistook a
+ * comment for part of its directory name would start without its data.
  */
 final class ConfigFile {
 
@@ -39,15 +38,15 @@ final class ConfigFile {
     private static final String COMMENTS = "#;!";
     private static final int HEX = 16;
 
-    /** Options that take care of something nobody does without them: such a line was meant to have a value. */
-    private static final Set<String> PROTECTING = Set.of("allow", "backup", "quota", "rate", "tls-cert", "tls-key");
+    /** Safety options for which an empty value is a mistake, since it would silently turn them off. */
+    private static final Set<String> REQUIRE_VALUE = Set.of("allow", "backup", "quota", "rate", "tls-cert", "tls-key");
 
     /**
-     * What a line says.
+     * One parsed line.
      *
-     * @param place the line, for messages
-     * @param name the option without its hyphens
-     * @param value empty if the line leaves it open
+     * @param place the line's location, for messages
+     * @param name the option name without leading hyphens
+     * @param value empty if the line has none
      */
     record Setting(String place, String name, String value) {}
 
@@ -62,10 +61,10 @@ final class ConfigFile {
     }
 
     /**
-     * Reads one.
+     * Reads a file.
      *
-     * @param names the options that there are
-     * @throws CommandException if a line is none of them, or not clear
+     * @param names the valid option names
+     * @throws CommandException if a line is ambiguous or names an unknown option
      */
     static List<Setting> read(Path path, Collection<String> names) throws IOException {
         ConfigFile file = new ConfigFile(path, names);
@@ -80,12 +79,12 @@ final class ConfigFile {
                 continue;
             }
             place = "line " + (i + 1) + " of " + path;
-            while (goesOn(lines.get(i)) && i + 1 < lines.size()) {
+            while (isContinued(lines.get(i)) && i + 1 < lines.size()) {
                 i++;
                 String next = stripped(lines.get(i));
                 Matcher other = SETTING.matcher(next);
-                if (other.matches() && names.contains(normal(other.group("name")))) {
-                    throw refusal("the backslash at the end joins the next line to this one");
+                if (other.matches() && names.contains(normalize(other.group("name")))) {
+                    throw syntaxError("the backslash at the end joins the next line to this one");
                 }
                 line = line.substring(0, line.length() - 1) + next;
             }
@@ -97,7 +96,7 @@ final class ConfigFile {
         return EDGES.matcher(line).replaceAll("");
     }
 
-    private static boolean goesOn(String line) {
+    private static boolean isContinued(String line) {
         int end = line.length();
         while (end > 0 && line.charAt(end - 1) == '\\') {
             end--;
@@ -105,30 +104,30 @@ final class ConfigFile {
         return (line.length() - end) % 2 == 1;
     }
 
-    private static String normal(String name) {
+    private static String normalize(String name) {
         return name.toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     private Setting setting(String line) {
         Matcher form = SETTING.matcher(line);
         if (!form.matches()) {
-            throw refusal("this is no setting; one is like 'http-port = 7379'");
+            throw syntaxError("expected a setting like 'http-port = 7379'");
         }
-        String name = normal(form.group("name"));
+        String name = normalize(form.group("name"));
         if (!names.contains(name)) {
-            throw refusal("there is no option '" + form.group("name") + "'" + Suggestion.of(name, names));
+            throw syntaxError("there is no option '" + form.group("name") + "'" + Suggestion.of(name, names));
         }
         String written = form.group("value");
         String value = value(written);
         if (name.equals("data") && value.isEmpty()) {
-            throw refusal("the name of the directory is missing");
+            throw syntaxError("the name of the directory is missing");
         }
-        if (PROTECTING.contains(name) && value.replace(",", "").isBlank()) {
-            throw refusal("'" + name + "' has no value; for a server without it, leave out the line");
+        if (REQUIRE_VALUE.contains(name) && value.replace(",", "").isBlank()) {
+            throw syntaxError("'" + name + "' has no value; remove the line to run without it");
         }
         if (name.equals("data") && !value.equals(written) && isDirectory(written)) {
-            throw refusal("this means the directory '" + value + "', and there is one that is called '" + written
-                    + "', with all that is in the line: if that has the data, rename it");
+            throw syntaxError("this means the directory '" + value + "', but there is also one literally named '"
+                    + written + "': if that one has the data, rename it");
         }
         return new Setting(place, name, value);
     }
@@ -141,10 +140,10 @@ final class ConfigFile {
         }
     }
 
-    /** Takes quotes, backslashes and a comment away. */
+    /** Strips quotes, escapes and a trailing comment. */
     private String value(String written) {
         StringBuilder value = new StringBuilder();
-        int end = 0; // of what is more than spaces
+        int end = 0; // length without trailing spaces
         char quote = 0;
         boolean closed = false;
         for (int i = 0; i < written.length(); i++) {
@@ -164,7 +163,7 @@ final class ConfigFile {
                 value.append(next);
                 continue;
             } else if (closed && ",=".indexOf(next) < 0 || "\"“”„«»".indexOf(next) >= 0) {
-                throw refusal("quotes go around the whole value, as in \"my data\"");
+                throw syntaxError("quotes must enclose the whole value, as in \"my data\"");
             } else {
                 closed = false;
                 value.append(next);
@@ -172,14 +171,14 @@ final class ConfigFile {
             end = value.length();
         }
         if (quote != 0) {
-            throw refusal("a quote is not closed");
+            throw syntaxError("a quote is not closed");
         }
         value.setLength(end);
         if (value.chars().anyMatch(Character::isISOControl)) {
-            throw refusal("there is a control character in the value");
+            throw syntaxError("there is a control character in the value");
         }
-        if (value.indexOf(String.valueOf(TextFile.BAD)) >= 0) {
-            throw refusal("this is not UTF-8: save the file with that encoding");
+        if (value.indexOf(String.valueOf(TextFile.REPLACEMENT_CHAR)) >= 0) {
+            throw syntaxError("this is not UTF-8: save the file with that encoding");
         }
         return value.toString();
     }
@@ -188,14 +187,14 @@ final class ConfigFile {
         return SPACES.matcher(String.valueOf(character)).matches();
     }
 
-    /** One may also be the sign that ends a line in other languages. */
+    /** A semicolon at the end of the line also counts, since other languages end statements that way. */
     private static boolean isComment(String written, int at, boolean closed) {
         char sign = written.charAt(at);
         boolean alone = at == 0 || closed || isSpace(written.charAt(at - 1));
         return (sign == '#' || sign == '!') && alone || sign == ';' && (alone || at == written.length() - 1);
     }
 
-    /** Takes what is behind a backslash; returns where that ends. */
+    /** Appends the escape after a backslash and returns the index of its last character. */
     private int unescape(String written, int at, StringBuilder value) {
         char next = at < written.length() ? written.charAt(at) : 'x';
         if (next == 'u' && written.substring(at + 1).matches("[0-9a-fA-F]{4}.*")) {
@@ -203,13 +202,13 @@ final class ConfigFile {
             return at + 4;
         }
         if (Character.isLetterOrDigit(next)) {
-            throw refusal("a backslash makes the sign behind it an ordinary one; for a backslash, write two");
+            throw syntaxError("a backslash escapes the following symbol; for a literal backslash, write two");
         }
         value.append(next);
         return at;
     }
 
-    private CommandException refusal(String reason) {
+    private CommandException syntaxError(String reason) {
         return new CommandException(ExitCode.USAGE, place + ": " + reason);
     }
 }

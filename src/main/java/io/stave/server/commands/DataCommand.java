@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Option;
 
-/** A command about the server whose directory {@code --data} names. */
+/** The base class of commands that operate on the server directory given by {@code --data}. */
 abstract class DataCommand implements Callable<Integer> {
 
     final Terminal terminal;

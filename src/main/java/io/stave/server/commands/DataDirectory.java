@@ -2,8 +2,8 @@ package io.stave.server.commands;
 
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
+import io.stave.server.backup.BackupRestorer;
 import io.stave.server.backup.PrivateDirectory;
-import io.stave.server.backup.Restoration;
 import io.stave.server.cluster.node.NodeDirectory;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -14,15 +14,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** The directory of a server, before that starts in it. */
+/** Prepares and validates a server's directory before the server starts. */
 final class DataDirectory {
 
-    /** What a server keeps there that only its user may read, also where others may enter the directory itself. */
+    /** The subdirectories that only the server's user may read, even if the parent is open to others. */
     private static final List<String> PRIVATE = List.of("store", "checkpoint");
 
     private DataDirectory() {}
 
-    /** Makes the directory of a server, if it is not there. */
+    /** Creates the directory if it does not exist. */
     static void create(Path data) throws IOException {
         boolean isThere = Files.exists(data);
         try {
@@ -33,22 +33,22 @@ final class DataDirectory {
             }
             throw new CommandException(
                     ExitCode.FAILED,
-                    "this user may not make the directory " + data.toAbsolutePath()
-                            + ": name another place with --data, such as --data ~/stave-data");
+                    "this user may not create the directory " + data.toAbsolutePath()
+                            + ": choose another location with --data, such as --data ~/stave-data");
         }
     }
 
     /**
-     * Makes what a server needs that is to start there.
+     * Creates the directories that a server needs to start.
      *
-     * @param joins whether it is to get its data from a cluster
-     * @return whether it will have a new store, with nothing in it
+     * @param joins whether the server will get its data from a cluster
+     * @return whether it will start with a new, empty store
      */
     static boolean prepare(Path data, boolean joins) throws IOException {
         create(data);
         if (joins
                 || NodeDirectory.isNode(data)
-                || Restoration.isIncomplete(data)
+                || BackupRestorer.isIncomplete(data)
                 || Files.exists(data.resolve("MANIFEST"))) {
             return false;
         }
@@ -60,11 +60,11 @@ final class DataDirectory {
     }
 
     /**
-     * Looks whether the backups of a server would lie in its own directory.
+     * Checks whether a backup target is inside the server's directory.
      *
-     * @param target where they go
-     * @return what to warn of; empty if they lie elsewhere
-     * @throws CommandException if none would ever be complete there
+     * @param target the backup target
+     * @return a warning, or empty if the target is elsewhere
+     * @throws CommandException if a backup could never complete there
      */
     static Optional<String> checkBackups(Path data, String target) throws IOException {
         if (target.isBlank() || target.contains("://")) {
@@ -76,16 +76,17 @@ final class DataDirectory {
         if (backups.equals(own) || backups.startsWith(own.resolve(PRIVATE.get(1)))) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    named + " would lie among the server's own files, in " + data
-                            + ": name another directory, best on another disk");
+                    named + " would be among the server's own files in " + data
+                            + ": choose another directory, preferably on another disk");
         }
         return backups.startsWith(own)
-                ? Optional.of(named + " are lost if the directory of the server is, in which they lie: name another"
-                        + " one, best on another disk")
+                ? Optional.of(
+                        named
+                                + " are inside the server's directory and would be lost with it: choose another one, preferably on another disk")
                 : Optional.empty();
     }
 
-    /** Follows links, also if the directory itself is not there yet. */
+    /** Resolves symbolic links, even if the directory does not exist yet. */
     private static Path real(Path directory) throws IOException {
         Path whole = directory.toAbsolutePath().normalize();
         Path parent = whole.getParent();
@@ -103,15 +104,13 @@ final class DataDirectory {
         }
     }
 
-    /**
-     * Takes back what {@link #prepare} has made for a server that did not start: an empty store looks like a lost one.
-     */
-    static void giveUp(Path data) throws IOException {
+    /** Undoes {@link #prepare} after a failed start, because an empty store would look like lost data. */
+    static void removeIfEmpty(Path data) throws IOException {
         for (String name : PRIVATE) {
             try {
                 boolean unused = Files.deleteIfExists(data.resolve(name));
             } catch (DirectoryNotEmptyException e) {
-                // It had data before, or has got some by now.
+                // It contains data, old or new.
             }
         }
     }

@@ -7,7 +7,7 @@ import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.migrate.Follower;
-import io.stave.server.migrate.Follower.Figures;
+import io.stave.server.migrate.Follower.Status;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,18 +20,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code stave follow}: keeps a copy of a server's data up to date, until it is told to end. */
+/** {@code stave follow}: keeps a copy of a server's data up to date until it is stopped. */
 @Command(
         name = "follow",
         header = "Keep a copy of a server's data up to date.",
         description = {
             "",
-            "Copies all keys of a server or a cluster, and then what changes, until it is ended; when it is started"
-                    + " again, it goes on where it was. Prints now and then for how long the copy may have missed"
-                    + " changes. If the server is lost, 'stave serve --data DIR' serves the copy.",
+            "Copies all keys of a server or a cluster, then follows its changes until stopped. It resumes where it left off, and periodically prints the replication lag. If the server is lost, 'stave serve --data DIR' serves the copy.",
             "",
-            "A token may stand in the address, where other users of this machine can see it, or in the variable"
-                    + " STAVE_TOKEN. It needs the right to read; one for a single namespace copies that alone.",
+            "A token can be given in the URL, where other users of this machine can see it, or in the variable"
+                    + " STAVE_TOKEN. It needs read permission. A token limited to one namespace copies only that namespace.",
             ""
         },
         footer = {
@@ -43,10 +41,10 @@ import picocli.CommandLine.Parameters;
 public final class FollowCommand implements Callable<Integer> {
 
     private static final long TICK_MILLIS = 100;
-    private static final long PATIENCE_SECONDS = 20;
+    private static final long SHUTDOWN_TIMEOUT_SECONDS = 20;
 
     private final Terminal terminal;
-    private final CountDownLatch told = new CountDownLatch(1);
+    private final CountDownLatch stopRequested = new CountDownLatch(1);
     private final CountDownLatch closed = new CountDownLatch(1);
 
     @Parameters(
@@ -55,7 +53,7 @@ public final class FollowCommand implements Callable<Integer> {
             description = "The server, or any node of a cluster: http://[:TOKEN@]HOST[:PORT]; https:// with TLS.")
     private String source = "";
 
-    @Parameters(index = "1", paramLabel = "DIR", description = "Where the copy is, or is to be.")
+    @Parameters(index = "1", paramLabel = "DIR", description = "The directory of the copy.")
     private Path data = Path.of("");
 
     @Option(
@@ -65,10 +63,7 @@ public final class FollowCommand implements Callable<Integer> {
             description = "How often to print the lag. Default: 10s.")
     private String every = "";
 
-    @Option(
-            names = "--ca",
-            paramLabel = "FILE",
-            description = "Certificates in PEM to trust, beside those that Java trusts.")
+    @Option(names = "--ca", paramLabel = "FILE", description = "PEM certificates to trust in addition to the JDK's.")
     private @Nullable Path authorities;
 
     @Option(
@@ -83,17 +78,15 @@ public final class FollowCommand implements Callable<Integer> {
             description = "Show this help.")
     private boolean help;
 
-    /** Writes to a terminal. */
     public FollowCommand(Terminal terminal) {
         this.terminal = terminal;
     }
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Duration pause = Typed.time("--every", every);
+        Duration pause = OptionValues.time("--every", every);
         if (NodeDirectory.isNode(data) || Files.exists(data.resolve("MANIFEST"))) {
-            throw new CommandException(
-                    ExitCode.FAILED, "there is other data in " + data + ", and no copy: name an empty directory");
+            throw new CommandException(ExitCode.FAILED, data + " holds other data, not a copy: use an empty directory");
         }
         boolean isNew = DataDirectory.prepare(data, false);
         Thread hook = new Thread(this::stop, "stave-stop");
@@ -105,7 +98,7 @@ public final class FollowCommand implements Callable<Integer> {
             print(follower, pause);
         } finally {
             if (isNew && !runs) {
-                DataDirectory.giveUp(data);
+                DataDirectory.removeIfEmpty(data);
             }
             forget(hook);
             closed.countDown();
@@ -113,12 +106,12 @@ public final class FollowCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    /** Prints how the copy is, when it is complete for the first time, and from time to time. */
+    /** Prints the copy's status periodically, and when it first catches up. */
     private void print(Follower follower, Duration pause) throws InterruptedException {
         boolean wasComplete = false;
         long printed = System.nanoTime();
-        while (!told.await(TICK_MILLIS, TimeUnit.MILLISECONDS)) {
-            Figures figures = follower.figures();
+        while (!stopRequested.await(TICK_MILLIS, TimeUnit.MILLISECONDS)) {
+            Status figures = follower.status();
             boolean isNews = figures.complete() && !wasComplete;
             if (isNews || System.nanoTime() - printed >= pause.toNanos()) {
                 terminal.out().println(describe(figures));
@@ -129,7 +122,7 @@ public final class FollowCommand implements Callable<Integer> {
         }
     }
 
-    static String describe(Figures figures) {
+    static String describe(Status figures) {
         String lag = figures.lagMillis() < 0
                 ? "not complete yet"
                 : "lag " + Units.duration(Duration.ofMillis(figures.lagMillis()));
@@ -142,17 +135,17 @@ public final class FollowCommand implements Callable<Integer> {
         try {
             boolean unused = Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException e) {
-            // It runs, and waits for the end of this.
+            // The hook is already running and waiting for this command to finish.
         }
     }
 
-    /** To be told to end is no failure. */
+    /** A stop signal is a normal exit. */
     private void stop() {
-        told.countDown();
+        stopRequested.countDown();
         try {
-            boolean unused = closed.await(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            boolean unused = closed.await(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
-            // Nobody has a reason to.
+            // This thread is never interrupted.
         }
         Runtime.getRuntime().halt(ExitCode.OK);
     }

@@ -1,9 +1,9 @@
 package io.stave.server.commands;
 
-import io.stave.cli.common.ByteForm;
-import io.stave.cli.terminal.Table;
+import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
+import io.stave.cli.terminal.TextTable;
 import io.stave.server.cluster.ClusterClient;
 import io.stave.server.cluster.node.HandOffStore.Item;
 import io.stave.server.service.Command.Put;
@@ -23,28 +23,26 @@ import picocli.CommandLine.Option;
 /** {@code stave cluster handoffs}. */
 @Command(
         name = "handoffs",
-        header = "List writes that came too late, and decide about them.",
+        header = "List, apply or drop handed-off writes that arrived too late.",
         description = {
             "",
-            "A node that does not reach who leads the cluster takes plain writes at 'one', and brings them to the others"
-                    + " later. Those that were not applied then are listed here, with the reason.",
+            "A node that cannot reach the leader accepts unconditional writes at consistency 'one' and forwards them later. Those that could not be applied are listed here with the reason.",
             ""
         })
 public final class HandOffsCommand extends NodeCommand {
 
     private static final String ALL = "all";
-    private static final int MOST_CHARACTERS = 40;
+    private static final int MAX_DISPLAY_LENGTH = 40;
 
     @Option(
             names = "--apply",
             paramLabel = "ID",
-            description = "Write this one over what is there now, or all that are listed: --apply all.")
+            description = "Apply this write over the current value. 'all' applies every listed write.")
     private @Nullable String applied;
 
-    @Option(names = "--drop", paramLabel = "ID", description = "Forget this one, or all that are listed: --drop all.")
+    @Option(names = "--drop", paramLabel = "ID", description = "Discard this write. 'all' discards every listed write.")
     private @Nullable String dropped;
 
-    /** Writes to a terminal. */
     public HandOffsCommand(Terminal terminal) {
         super(terminal);
     }
@@ -52,17 +50,17 @@ public final class HandOffsCommand extends NodeCommand {
     @Override
     void run() throws IOException {
         if (applied != null && dropped != null) {
-            throw new IllegalArgumentException("either --apply or --drop");
+            throw new IllegalArgumentException("use either --apply or --drop");
         }
         List<Item> left = ClusterClient.handOffsOfRemoved(data);
         if (left != null) {
             if (applied != null || dropped != null) {
                 throw new IllegalArgumentException(
-                        "this node was removed from the cluster; put what is still wanted by a node that belongs to it");
+                        "this node was removed from the cluster; write the values that you still need through a current member");
             }
             show(left);
             if (!left.isEmpty()) {
-                print("", "This node was removed from the cluster, which may never have got what is listed.");
+                print("", "This node was removed from the cluster, which may never have received these writes.");
             }
             return;
         }
@@ -74,25 +72,25 @@ public final class HandOffsCommand extends NodeCommand {
             }
             int count = 0;
             int more;
-            do { // a node lists only the first of many
+            do { // a node lists only a limited number at a time
                 more = decide(cluster, chosen);
                 count += more;
             } while (more > 0 && chosen.equals(ALL));
             if (count == 0 && !chosen.equals(ALL)) {
-                throw new IllegalArgumentException("nothing was done about a write " + chosen);
+                throw new IllegalArgumentException("could not apply or drop write " + chosen);
             }
             print(count + (count == 1 ? " write was " : " writes were ") + (applied != null ? "applied." : "dropped."));
         }
     }
 
-    /** Each with the node that has it. */
+    /** Collects the hand-offs of all nodes, each with the node that holds it. */
     private Map<Item, String> find(ClusterClient cluster) {
         Map<Item, String> found = new LinkedHashMap<>();
         for (MemberState member : cluster.members()) {
             try {
                 cluster.handOffs(member.node()).forEach(item -> found.put(item, member.node()));
             } catch (ServiceException e) {
-                print("Without those of a node that does not answer: " + e.getMessage(), "");
+                print("Skipping an unreachable node: " + e.getMessage(), "");
             }
         }
         return found;
@@ -114,10 +112,10 @@ public final class HandOffsCommand extends NodeCommand {
 
     private void show(List<Item> items) {
         if (items.isEmpty()) {
-            print("No write came too late.");
+            print("No write arrived too late.");
             return;
         }
-        Table table = new Table("ID", "NAMESPACE", "KEY", "VALUE", "TAKEN", "BY", "NOT APPLIED BECAUSE");
+        TextTable table = new TextTable("ID", "NAMESPACE", "KEY", "VALUE", "TAKEN", "BY", "NOT APPLIED BECAUSE");
         for (Item item : items) {
             HandOff write = item.write();
             table.row(
@@ -129,12 +127,12 @@ public final class HandOffsCommand extends NodeCommand {
                             .truncatedTo(ChronoUnit.SECONDS)
                             .toString(),
                     Text.safe(item.node().replaceFirst(":[0-9]+$", "")),
-                    item.refusal().isEmpty() ? "it waits" : Text.safe(item.refusal()));
+                    item.refusal().isEmpty() ? "still pending" : Text.safe(item.refusal()));
         }
         table.lines(terminal.outStyle()).forEach(terminal.out()::println);
     }
 
     private String shorten(byte[] bytes) {
-        return Text.shorten(ByteForm.AUTO.show(bytes), MOST_CHARACTERS, terminal.outStyle());
+        return Text.shorten(ByteEncoding.AUTO.show(bytes), MAX_DISPLAY_LENGTH, terminal.outStyle());
     }
 }

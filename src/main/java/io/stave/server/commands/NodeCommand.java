@@ -7,7 +7,7 @@ import io.stave.server.service.ServiceException;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A command of {@code stave cluster}, given where a node has its directory. */
+/** The base class of the {@code stave cluster} subcommands, which operate on a node's directory. */
 abstract class NodeCommand extends DataCommand {
 
     NodeCommand(Terminal terminal) {
@@ -32,7 +32,7 @@ abstract class NodeCommand extends DataCommand {
         }
     }
 
-    final String ofData() {
+    final String dataOption() {
         return data.equals(Path.of("stave-data")) ? "" : " --data " + data;
     }
 }

@@ -17,23 +17,22 @@ import picocli.CommandLine.Option;
 /** {@code stave cluster recover}. */
 @Command(
         name = "recover",
-        header = "Go on without nodes that are lost, though most of them voted.",
+        header = "Recover from the permanent loss of a majority of the voters.",
         description = {
             "",
-            "For the loss of the primary region, or of a majority. Call it where a node runs that is left. First it only says"
-                    + " what is lost with the others. They never take part again: let them join with empty"
-                    + " directories.",
+            "Use this after losing the primary region or a majority. Run it on a surviving node. Without --confirm it only reports what would be lost. The lost nodes can never participate again, except by joining with empty directories.",
             ""
         })
 public final class RecoverCommand extends NodeCommand {
 
-    private static final int PAUSE_MILLIS = 200;
-    private static final int MOST_TRIES = 50;
+    private static final int RETRY_DELAY_MILLIS = 200;
+    private static final int MAX_ATTEMPTS = 50;
 
-    @Option(names = "--confirm", description = "Do it. Make sure before that no client reaches the lost nodes.")
+    @Option(
+            names = "--confirm",
+            description = "Perform the recovery. First make sure that no client can reach the lost nodes.")
     private boolean confirmed;
 
-    /** Writes to a terminal. */
     public RecoverCommand(Terminal terminal) {
         super(terminal);
     }
@@ -42,59 +41,59 @@ public final class RecoverCommand extends NodeCommand {
     void run() throws IOException, InterruptedException {
         try (ClusterClient cluster = new ClusterClient(data)) {
             Loss loss = cluster.recover(confirmed);
-            print("These nodes answer:  " + String.join(", ", loss.nodes()));
+            print("Responding nodes:  " + String.join(", ", loss.nodes()));
             if (loss.lost().isEmpty()) {
-                print("", "None is lost, but none can lead: they go on with the data of the one that has most.");
+                print("", "No node is lost, but none can lead: they will continue from the most up-to-date node.");
             } else {
                 showLoss(loss);
             }
             if (!loss.shards().isEmpty()) {
-                print("All data is missing of shard " + String.join(", ", loss.shards()) + ".");
+                print("No data survives for shard " + String.join(", ", loss.shards()) + ".");
             }
             if (!confirmed) {
                 print(
                         "",
                         loss.lost().isEmpty()
-                                ? "Nothing was done. To have them go on:"
-                                : "Nothing was done. If the lost nodes do not come back, or no client reaches them, go on without them:",
-                        "  stave cluster recover --confirm" + ofData());
+                                ? "Nothing was done. To recover:"
+                                : "Nothing was done. If the lost nodes will not return, or no client can reach them, continue without them:",
+                        "  stave cluster recover --confirm" + dataOption());
                 return;
             }
             awaitLeader(cluster);
-            print("", "The cluster goes on. 'stave cluster status" + ofData() + "' shows how.");
+            print("", "The cluster has recovered. 'stave cluster status" + dataOption() + "' shows its state.");
         }
     }
 
     private void showLoss(Loss loss) {
         String silent = Units.duration(Duration.ofMillis(loss.silentMillis()));
         print(
-                "These are lost:      " + String.join(", ", loss.lost()),
+                "Unreachable nodes:      " + String.join(", ", loss.lost()),
                 "",
-                "The last write that is here is from " + Instant.ofEpochMilli(loss.last())
+                "The last surviving write is from " + Instant.ofEpochMilli(loss.last())
                         + ". The lost nodes have been silent for " + silent + ".",
                 loss.missing() == 0
-                        ? "What the lost nodes have acknowledged last may be missing."
+                        ? "The last writes that the lost nodes acknowledged may be missing."
                         : "At least the last " + Units.count(loss.missing()) + " entries of the log are missing.");
     }
 
-    /** Waits until a node leads, and has those vote that are in the region of this one. */
+    /** Waits for a leader, then makes this node's region the primary. */
     private static void awaitLeader(ClusterClient cluster) throws InterruptedException {
         List<MemberState> members = cluster.members();
         while (members.stream().noneMatch(MemberState::leads)) {
-            TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+            TimeUnit.MILLISECONDS.sleep(RETRY_DELAY_MILLIS);
             members = cluster.members();
         }
         String region = members.get(0).region();
-        // The recovery is done, and is not to be repeated because other nodes have not heard of the leader yet.
+        // The recovery has succeeded. Do not fail, and invite a second one, because peers have not seen the leader yet.
         for (int tries = 1; !region.isEmpty(); tries++) {
             try {
                 cluster.primary(region);
                 return;
             } catch (ServiceException refusal) {
-                if (tries == MOST_TRIES) {
+                if (tries == MAX_ATTEMPTS) {
                     throw refusal;
                 }
-                TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+                TimeUnit.MILLISECONDS.sleep(RETRY_DELAY_MILLIS);
             }
         }
     }

@@ -5,8 +5,8 @@ import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Terminal;
 import io.stave.server.backup.BackupException;
-import io.stave.server.backup.Schedule;
-import io.stave.server.cluster.ReplicatedStore;
+import io.stave.server.backup.BackupScheduler;
+import io.stave.server.cluster.ClusterService;
 import io.stave.server.run.Server;
 import io.stave.server.run.Settings;
 import io.stave.server.run.StartException;
@@ -34,19 +34,17 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code stave serve}: runs the server until it is told to end. */
+/** {@code stave serve}: runs the server until it is stopped. */
 @Command(
         name = "serve",
         abbreviateSynopsis = true,
         header = "Serve a store over HTTP, gRPC and the Redis protocol.",
         description = {
             "",
-            "Needs no setting: it stores in ./stave-data and listens on this machine alone. What it has"
-                    + " acknowledged survives a crash of the machine.",
+            "Needs no configuration: by default it stores data in ./stave-data and listens only on this machine. Acknowledged writes survive a machine crash.",
             "",
             "Each option can also be given in the environment, as STAVE_HTTP_PORT for --http-port, or in"
-                    + " a file, as a line 'http-port = 7379'. The command line goes before the environment,"
-                    + " and that before the file.",
+                    + " a file, as a line 'http-port = 7379'. The command line overrides the environment, which overrides the file.",
             ""
         },
         footer = {
@@ -58,19 +56,19 @@ import picocli.CommandLine.TypeConversionException;
         })
 public final class ServeCommand implements Callable<Integer> {
 
-    /** {@code sync} and {@code os}; the library's promises in between are of no use here. */
-    static final class DurabilityName implements ITypeConverter<Durability> {
+    /** Accepts {@code sync} and {@code os}. The library's intermediate levels are not useful for a server. */
+    static final class DurabilityConverter implements ITypeConverter<Durability> {
         @Override
         public Durability convert(String name) {
             return switch (name.toLowerCase(Locale.ROOT)) {
                 case "sync" -> Durability.SYNC;
                 case "os" -> Durability.OS;
-                default -> throw new TypeConversionException("--durability is sync or os, not '" + name + "'");
+                default -> throw new TypeConversionException("--durability must be sync or os, not '" + name + "'");
             };
         }
     }
 
-    private static final Duration SHORTEST_BACKUPS = Duration.ofSeconds(10);
+    private static final Duration MIN_BACKUP_INTERVAL = Duration.ofSeconds(10);
 
     private final Terminal terminal;
 
@@ -81,7 +79,7 @@ public final class ServeCommand implements Callable<Integer> {
             names = "--data",
             paramLabel = "DIR",
             defaultValue = "stave-data",
-            description = "Where the data is. Default: stave-data.")
+            description = "The data directory. Default: stave-data.")
     private Path data = Path.of("stave-data");
 
     @Option(
@@ -96,23 +94,23 @@ public final class ServeCommand implements Callable<Integer> {
             names = "--http-port",
             paramLabel = "PORT",
             defaultValue = "7379",
-            description = "Port for HTTP and gRPC; 0 for any that is free. Default: 7379.")
+            description = "Port for HTTP and gRPC; 0 for any free port. Default: 7379.")
     private int httpPort;
 
     @Option(
             names = "--redis-port",
             paramLabel = "PORT",
             defaultValue = "6379",
-            description = "Port for the Redis protocol; likewise. Default: 6379.")
+            description = "Port for the Redis protocol; 0 for any free port. Default: 6379.")
     private int redisPort;
 
     @Option(
             names = "--durability",
             paramLabel = "sync|os",
             defaultValue = "sync",
-            converter = DurabilityName.class,
-            description = "What an acknowledged write survives: a power cut (sync), or only the end of the"
-                    + " process (os), which is faster. Default: sync.")
+            converter = DurabilityConverter.class,
+            description =
+                    "What an acknowledged write survives: a power cut (sync), or only a process crash (os), which is faster. Default: sync.")
     private Durability durability = Durability.SYNC;
 
     @Option(names = "--tls-cert", paramLabel = "FILE", description = "Certificate chain for TLS, PEM.")
@@ -125,90 +123,93 @@ public final class ServeCommand implements Callable<Integer> {
             names = "--allow",
             paramLabel = "NETWORK",
             split = ",",
-            description = "Networks that may connect, as 10.0.0.0/8. Default: all.")
+            description = "Networks that may connect, such as 10.0.0.0/8. Default: all.")
     private List<String> allowed = new ArrayList<>();
 
-    @Option(names = "--insecure", description = "Listen beyond this machine though there is no token or no TLS.")
+    @Option(names = "--insecure", description = "Allow listening on a network without tokens or without TLS.")
     private boolean insecure;
 
     @Option(
             names = "--max-connections",
             paramLabel = "N",
             defaultValue = "10000",
-            description = "Connections that each protocol takes at a time. Default: 10000.")
+            description = "Maximum concurrent connections per protocol. Default: 10000.")
     private int maxConnections;
 
     @Option(
             names = "--slow-millis",
             paramLabel = "MS",
             defaultValue = "100",
-            description = "Log requests that take longer. Default: 100.")
+            description = "Log requests slower than this. Default: 100.")
     private int slowMillis;
 
     @Option(
             names = "--rate",
             paramLabel = "NAMESPACE=N",
             split = ",",
-            description = "How many requests a second a namespace may make. Default: as many as come.")
+            description = "Rate limit of a namespace, in requests per second. Default: unlimited.")
     private Map<String, Long> rates = new HashMap<>();
 
     @Option(
             names = "--quota",
             paramLabel = "NAMESPACE=SIZE",
             split = ",",
-            description = "How much a namespace may have, as 500M or 10G. Default: as much as fits.")
+            description = "Storage quota of a namespace, such as 500M or 10G. Default: unlimited.")
     private Map<String, String> quotas = new HashMap<>();
 
     @Option(
             names = "--join",
             paramLabel = "HOST:PORT/SECRET",
-            description = "Join a cluster, with what 'stave cluster add' prints there. Later starts ignore it.")
+            description = "Join a cluster, using the value printed by 'stave cluster add'. Ignored on later starts.")
     private @Nullable String join;
 
     @Option(
             names = "--cluster-address",
             paramLabel = "HOST:PORT",
-            description = "With --join: where the other nodes reach this one. Default: the address from which it"
-                    + " reaches them, and port 7380 or another that is free.")
+            description =
+                    "With --join: the address at which peers reach this node. Default: the local address used to reach them, with port 7380 or another free port.")
     private @Nullable String clusterAddress;
 
     @Option(
             names = "--region",
             paramLabel = "NAME",
             defaultValue = "",
-            description = "In a cluster of several regions: that of this node. Writes need the nodes of the primary"
-                    + " region alone; the others have the data too.")
+            description =
+                    "This node's region in a multi-region cluster. Writes need only the primary region; the others replicate the data.")
     private String region = "";
 
     @Option(
             names = "--zone",
             paramLabel = "NAME",
             defaultValue = "",
-            description = "In a cluster with several shards: the rack or building of this node. Replicas of a shard go"
-                    + " to different ones.")
+            description =
+                    "This node's rack or building in a sharded cluster. Replicas of a shard are placed in different zones.")
     private String zone = "";
 
     @Option(
             names = "--weight",
             paramLabel = "N",
             defaultValue = "1",
-            description = "In a cluster with several shards: how much this node is to have compared with others, 1 to "
-                    + ReplicatedStore.MOST_WEIGHT + ". Default: 1.")
+            description = "This node's relative share of the data in a sharded cluster, 1 to "
+                    + ClusterService.MAX_WEIGHT + ". Default: 1.")
     private int weight = 1;
 
     @Option(
             names = "--backup",
             paramLabel = "TARGET",
-            description = "Make backups there: a directory, or s3://BUCKET/PREFIX; see 'stave backup --help'.")
+            description = "Back up to a directory, or s3://BUCKET/PREFIX; see 'stave backup --help'.")
     private @Nullable String backup;
 
-    @Option(names = "--backup-every", paramLabel = "TIME", description = "How often, as 5m or 1d. Default: 1h.")
+    @Option(
+            names = "--backup-every",
+            paramLabel = "TIME",
+            description = "Backup interval, such as 5m or 1d. Default: 1h.")
     private @Nullable String backupEvery;
 
-    @Option(names = "--backup-keep", paramLabel = "TIME", description = "How long each is kept. Default: 7d.")
+    @Option(names = "--backup-keep", paramLabel = "TIME", description = "Backup retention period. Default: 7d.")
     private @Nullable String backupKeep;
 
-    @Option(names = "--config", paramLabel = "FILE", description = "File with options, a line each.")
+    @Option(names = "--config", paramLabel = "FILE", description = "Configuration file with one option per line.")
     private @Nullable Path config;
 
     @Option(
@@ -217,7 +218,6 @@ public final class ServeCommand implements Callable<Integer> {
             description = "Show this help.")
     private boolean help;
 
-    /** Writes to a terminal. */
     public ServeCommand(Terminal terminal) {
         this.terminal = terminal;
     }
@@ -234,17 +234,18 @@ public final class ServeCommand implements Callable<Integer> {
         }
         greeting(server.httpPort(), server.redisPort(), server.tokenIsNeeded()).forEach(terminal.out()::println);
         if (server.isJoining()) {
-            terminal.out().println("These work once it has joined the cluster, with a token if the others want one.");
+            terminal.out()
+                    .println("These work once it has joined the cluster, with a token if the cluster requires one.");
         }
         terminal.out().flush();
-        Systemd.tellWhen(server::hasStarted);
-        new CountDownLatch(1).await(); // for the signal
+        Systemd.notifyWhenReady(server::hasStarted);
+        new CountDownLatch(1).await(); // until the stop signal
         return ExitCode.OK;
     }
 
     private Server start(StopSignal signal) throws IOException {
-        Surroundings surroundings = lookAround(System.getenv());
-        Schedule.Plan backups;
+        ConfigSources surroundings = applyConfigSources(System.getenv());
+        BackupScheduler.Plan backups;
         Settings settings;
         try {
             backups = backups();
@@ -253,7 +254,7 @@ public final class ServeCommand implements Callable<Integer> {
             }
             settings = settings();
         } catch (CommandException e) {
-            throw surroundings.placed(e);
+            throw surroundings.withOrigin(e);
         }
         boolean isNew = DataDirectory.prepare(data, join != null);
         Server server = null;
@@ -261,12 +262,12 @@ public final class ServeCommand implements Callable<Integer> {
             server = Server.start(settings);
         } catch (StartException | ServiceException e) {
             if (e.getCause() instanceof FileSystemException file) {
-                throw file; // the command line knows to say what is wrong with a file
+                throw file; // the CLI has better messages for file errors
             }
-            throw surroundings.placed(new CommandException(ExitCode.FAILED, String.valueOf(e.getMessage())));
+            throw surroundings.withOrigin(new CommandException(ExitCode.FAILED, String.valueOf(e.getMessage())));
         } finally {
             if (server == null && isNew) {
-                DataDirectory.giveUp(data);
+                DataDirectory.removeIfEmpty(data);
             }
         }
         signal.started(server);
@@ -283,19 +284,19 @@ public final class ServeCommand implements Callable<Integer> {
         terminal.err().println("stave: " + text);
     }
 
-    /** Has the options that were not typed take what the environment and the file say. */
-    Surroundings lookAround(Map<String, String> environment) {
-        CommandSpec own = Objects.requireNonNull(spec, "picocli sees to it");
+    /** Fills in the options missing from the command line from the environment and the configuration file. */
+    ConfigSources applyConfigSources(Map<String, String> environment) {
+        CommandSpec own = Objects.requireNonNull(spec, "injected by picocli");
         List<String> typed = own.commandLine().getParseResult().originalArgs();
         List<String> words = new ArrayList<>(typed.subList(typed.indexOf(own.name()) + 1, typed.size()));
-        Surroundings surroundings = new Surroundings(own, environment, List.copyOf(words));
-        List<String> more = surroundings.complete();
+        ConfigSources surroundings = new ConfigSources(own, environment, List.copyOf(words));
+        List<String> more = surroundings.additionalArguments();
         if (!more.isEmpty()) {
             words.addAll(0, more);
             try {
                 var unused = own.commandLine().parseArgs(words.toArray(String[]::new));
             } catch (ParameterException e) {
-                // What was typed has been understood before, so it is one of the others.
+                // The command line has already been parsed, so the bad value comes from another source.
                 if (!(e.getArgSpec() instanceof OptionSpec option)) {
                     throw e;
                 }
@@ -308,30 +309,32 @@ public final class ServeCommand implements Callable<Integer> {
     }
 
     Settings settings() {
-        Typed.checkPort("--http-port", httpPort);
-        Typed.checkPort("--redis-port", redisPort);
+        OptionValues.checkPort("--http-port", httpPort);
+        OptionValues.checkPort("--redis-port", redisPort);
         if (httpPort == redisPort && httpPort != 0) {
             throw new CommandException(
-                    ExitCode.USAGE, "HTTP and the Redis protocol need a port each, and both were given " + httpPort);
+                    ExitCode.USAGE,
+                    "HTTP and the Redis protocol need different ports, but both were given " + httpPort);
         }
         if (maxConnections < 1 || slowMillis < 0) {
             throw new CommandException(
-                    ExitCode.USAGE, "--max-connections takes 1 or more, and --slow-millis 0 or more");
+                    ExitCode.USAGE, "--max-connections must be at least 1, and --slow-millis at least 0");
         }
-        if (weight < 1 || weight > ReplicatedStore.MOST_WEIGHT) {
+        if (weight < 1 || weight > ClusterService.MAX_WEIGHT) {
             throw new CommandException(
                     ExitCode.USAGE,
-                    "--weight takes a whole number from 1 to " + ReplicatedStore.MOST_WEIGHT + ": " + weight);
+                    "--weight must be an integer from 1 to " + ClusterService.MAX_WEIGHT + ": " + weight);
         }
         Map<Namespace, Long> perSecond = new HashMap<>();
         rates.forEach((name, limit) -> {
             if (limit < 1) {
-                throw new CommandException(ExitCode.USAGE, "--rate takes 1 or more requests a second: " + limit);
+                throw new CommandException(ExitCode.USAGE, "--rate must be at least 1 request per second: " + limit);
             }
-            perSecond.put(Typed.namespace("--rate", name), limit);
+            perSecond.put(OptionValues.namespace("--rate", name), limit);
         });
         Map<Namespace, Long> bytes = new HashMap<>();
-        quotas.forEach((name, size) -> bytes.put(Typed.namespace("--quota", name), Typed.size("--quota", size)));
+        quotas.forEach(
+                (name, size) -> bytes.put(OptionValues.namespace("--quota", name), OptionValues.size("--quota", size)));
         return new Settings(
                 data,
                 hosts,
@@ -353,28 +356,28 @@ public final class ServeCommand implements Callable<Integer> {
                 weight);
     }
 
-    /** {@return what backups are wanted; null if none are} */
-    Schedule.@Nullable Plan backups() {
+    /** {@return the backup configuration, or null if backups are off} */
+    BackupScheduler.@Nullable Plan backups() {
         if (backup == null) {
             if (backupEvery != null || backupKeep != null) {
                 throw new CommandException(ExitCode.USAGE, "no backups are made without --backup TARGET");
             }
             return null;
         }
-        Duration every = Typed.time("--backup-every", backupEvery == null ? "1h" : backupEvery);
-        Duration keep = Typed.time("--backup-keep", backupKeep == null ? "7d" : backupKeep);
-        if (every.compareTo(SHORTEST_BACKUPS) < 0 || keep.compareTo(every) < 0) {
+        Duration every = OptionValues.time("--backup-every", backupEvery == null ? "1h" : backupEvery);
+        Duration keep = OptionValues.time("--backup-keep", backupKeep == null ? "7d" : backupKeep);
+        if (every.compareTo(MIN_BACKUP_INTERVAL) < 0 || keep.compareTo(every) < 0) {
             throw new CommandException(
-                    ExitCode.USAGE, "--backup-every takes 10s or more, and --backup-keep no less than that");
+                    ExitCode.USAGE, "--backup-every must be at least 10s, and --backup-keep no less than that");
         }
         try {
-            return new Schedule.Plan(Typed.target("--backup", backup), every, keep);
+            return new BackupScheduler.Plan(OptionValues.target("--backup", backup), every, keep);
         } catch (BackupException e) {
             throw new CommandException(ExitCode.USAGE, "--backup: " + e.getMessage());
         }
     }
 
-    /** {@return lines to paste, which work with these settings} */
+    /** {@return example commands that work with these settings} */
     List<String> greeting(int http, int redis, boolean tokenIsNeeded) {
         String scheme = certificate == null ? "http" : "https";
         String host = hosts.get(0);
@@ -388,7 +391,7 @@ public final class ServeCommand implements Callable<Integer> {
                 + (certificate == null ? "" : " --tls")
                 + (tokenIsNeeded ? " -a TOKEN" : "");
         return List.of(
-                "Stave serves " + data + ". Try" + (tokenIsNeeded ? ", with a token of yours for TOKEN:" : ":"),
+                "Stave serves " + data + ". Try" + (tokenIsNeeded ? ", replacing TOKEN with your token:" : ":"),
                 curl + "-X PUT --data-binary world " + url,
                 curl + url,
                 redisCli + " get hello",

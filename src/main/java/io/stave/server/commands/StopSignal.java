@@ -6,30 +6,30 @@ import io.stave.server.run.Server;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Closes the server when the process is asked to end, and ends it with 0: that is no failure. One that is still
- * starting is not waited for, and leaves its files as a crash would.
+ * A shutdown hook that closes the server and exits with status 0, since a stop signal is not a failure. It does not
+ * wait for a server that is still starting, which leaves its files as after a crash.
  */
 final class StopSignal {
 
     private final Thread hook = new Thread(this::stop, "stave-stop");
     private volatile @Nullable Server server;
 
-    /** Heeds the signal from now on. */
+    /** Installs the hook. */
     StopSignal() {
         Runtime.getRuntime().addShutdownHook(hook);
     }
 
-    /** Says what is to be closed. */
+    /** Sets the server to close. */
     void started(Server running) {
         server = running;
     }
 
-    /** Leaves it to others how the process ends, for the server does not start. */
+    /** Removes the hook after a failed start, so that it does not override the exit status. */
     void ignore() {
         try {
             boolean unused = Runtime.getRuntime().removeShutdownHook(hook);
         } catch (IllegalStateException e) {
-            // The process is being ended just now.
+            // The JVM is already shutting down.
         }
     }
 

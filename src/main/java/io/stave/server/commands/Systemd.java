@@ -5,30 +5,30 @@ import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.function.BooleanSupplier;
 
-/** Systemd, which waits for a service of {@code Type=notify} to say that it is ready. */
+/** Sends the readiness notification that systemd expects from a {@code Type=notify} service. */
 final class Systemd {
 
     private static final Logger LOG = System.getLogger("io.stave");
-    private static final int PAUSE_MILLIS = 100;
+    private static final int POLL_INTERVAL_MILLIS = 100;
 
     private Systemd() {}
 
-    /** Waits until the server is ready and says so, if systemd has started it and wants to know. */
-    static void tellWhen(BooleanSupplier ready) throws InterruptedException {
+    /** Waits until the server is ready and notifies systemd, if it has requested that. */
+    static void notifyWhenReady(BooleanSupplier ready) throws InterruptedException {
         if (System.getenv("NOTIFY_SOCKET") == null) {
             return;
         }
         while (!ready.getAsBoolean()) {
-            Thread.sleep(PAUSE_MILLIS);
+            Thread.sleep(POLL_INTERVAL_MILLIS);
         }
         try {
-            // Java has no sockets of this kind, so systemd's own program sends the word.
+            // Java has no Unix datagram sockets, so use systemd's own tool.
             int unused = new ProcessBuilder("systemd-notify", "--ready")
                     .inheritIO()
                     .start()
                     .waitFor();
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "systemd does not hear that the server is ready: " + e.getMessage());
+            LOG.log(Level.WARNING, "cannot notify systemd that the server is ready: " + e.getMessage());
         }
     }
 }

@@ -3,7 +3,7 @@ package io.stave.server.commands;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Terminal;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import java.io.IOException;
@@ -16,14 +16,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code stave token}: makes, lists and withdraws the tokens by which the server knows its users. */
+/** {@code stave token}: creates, lists and revokes the server's access tokens. */
 @Command(
         name = "token",
-        header = "Make, list and withdraw the server's tokens.",
+        header = "Create, list and revoke the server's tokens.",
         description = {
             "",
-            "From the first token on, every request needs one. A running server takes note within a second"
-                    + " or two. A token is shown once, when it is made; only its hash is kept.",
+            "Once a token exists, every request needs one. A running server picks up changes within two seconds. A token is shown only once, when it is created; only its hash is stored.",
             ""
         },
         subcommands = {TokenCommand.Create.class, TokenCommand.ListAll.class, TokenCommand.Delete.class},
@@ -43,31 +42,32 @@ public final class TokenCommand {
             description = "Show this help.")
     private boolean help;
 
-    /** The rights as people write them. */
-    static final class RightName implements ITypeConverter<Right> {
+    /** Parses a permission level. */
+    static final class RightConverter implements ITypeConverter<Right> {
         @Override
         public Right convert(String name) {
             return Arrays.stream(Right.values())
                     .filter(right -> right.toString().equalsIgnoreCase(name))
                     .findAny()
-                    .orElseThrow(
-                            () -> new TypeConversionException("--right is read, write or admin, not '" + name + "'"));
+                    .orElseThrow(() ->
+                            new TypeConversionException("--right must be read, write or admin, not '" + name + "'"));
         }
     }
 
-    /** What each of them needs. */
-    abstract static class InDirectory extends DataCommand {
+    /** The base class of the subcommands. */
+    abstract static class TokenSubcommand extends DataCommand {
 
-        InDirectory(Terminal terminal) {
+        TokenSubcommand(Terminal terminal) {
             super(terminal);
         }
 
-        abstract void run(Access access) throws IOException;
+        abstract void run(AccessControl access) throws IOException;
 
-        /** Called if the directory is not there. */
+        /** Called if the directory does not exist. */
         void prepare() throws IOException {
             throw new CommandException(
-                    ExitCode.FAILED, "there is no directory '" + data + "'; name that of the server with --data");
+                    ExitCode.FAILED,
+                    "there is no directory '" + data + "'; specify the server's directory with --data");
         }
 
         @Override
@@ -75,56 +75,57 @@ public final class TokenCommand {
             if (!Files.isDirectory(data)) {
                 prepare();
             }
-            run(new Access(data));
+            run(new AccessControl(data));
             return ExitCode.OK;
         }
     }
 
     /** {@code stave token create}. */
-    @Command(name = "create", header = "Make a token and print it.")
-    public static final class Create extends InDirectory {
+    @Command(name = "create", header = "Create a token and print it.")
+    public static final class Create extends TokenSubcommand {
 
-        @Parameters(paramLabel = "NAME", description = "What the token is called in lists and messages.")
+        @Parameters(paramLabel = "NAME", description = "The token's name in listings and messages.")
         private String name = "";
 
         @Option(
                 names = "--right",
                 paramLabel = "read|write|admin",
                 defaultValue = "write",
-                converter = RightName.class,
-                description = "The most that it allows; each right has those before it. Default: write.")
+                converter = RightConverter.class,
+                description = "Permission level; each includes the previous ones. Default: write.")
         private Right right = Right.WRITE;
 
         @Option(
                 names = "--namespace",
                 paramLabel = "NAMESPACE",
-                description = "The only one it is good for. Default: all.")
+                description = "Limit the token to this namespace. Default: all.")
         private @Nullable String namespace;
 
-        /** Writes to a terminal. */
         public Create(Terminal terminal) {
             super(terminal);
         }
 
-        /** A token may be made before the server starts for the first time. */
+        /** A token may be created before the server's first start. */
         @Override
         void prepare() throws IOException {
             DataDirectory.create(data);
             terminal.err()
-                    .println("stave: no server has run in '" + data + "' yet; start the one that is to know this token "
+                    .println("stave: no server has run in '" + data + "' yet; to use this token, start the server "
                             + "with --data " + data);
         }
 
         @Override
-        void run(Access access) throws IOException {
+        void run(AccessControl access) throws IOException {
             if (!name.matches("[\\w.-]{1,64}")) {
                 throw new CommandException(
-                        ExitCode.USAGE, "a name has 1 to 64 letters, digits, dots, hyphens or underscores");
+                        ExitCode.USAGE, "a name must have 1 to 64 letters, digits, dots, hyphens or underscores");
             }
             try {
                 terminal.out()
                         .println(access.create(new Grant(
-                                name, right, namespace == null ? null : Typed.namespace("--namespace", namespace))));
+                                name,
+                                right,
+                                namespace == null ? null : OptionValues.namespace("--namespace", namespace))));
             } catch (IllegalArgumentException e) {
                 throw new CommandException(ExitCode.FAILED, String.valueOf(e.getMessage()));
             }
@@ -133,15 +134,14 @@ public final class TokenCommand {
 
     /** {@code stave token list}. */
     @Command(name = "list", header = "List the tokens: name, right and namespace.")
-    public static final class ListAll extends InDirectory {
+    public static final class ListAll extends TokenSubcommand {
 
-        /** Writes to a terminal. */
         public ListAll(Terminal terminal) {
             super(terminal);
         }
 
         @Override
-        void run(Access access) {
+        void run(AccessControl access) {
             for (Grant grant : access.grants()) {
                 terminal.out()
                         .println(grant.name() + "  " + grant.right() + "  "
@@ -151,27 +151,25 @@ public final class TokenCommand {
     }
 
     /** {@code stave token delete}. */
-    @Command(name = "delete", header = "Withdraw a token.")
-    public static final class Delete extends InDirectory {
+    @Command(name = "delete", header = "Revoke a token.")
+    public static final class Delete extends TokenSubcommand {
 
         @Parameters(paramLabel = "NAME", description = "The token's name.")
         private String name = "";
 
-        /** Writes to a terminal. */
         public Delete(Terminal terminal) {
             super(terminal);
         }
 
         @Override
-        void run(Access access) throws IOException {
+        void run(AccessControl access) throws IOException {
             if (!access.delete(name)) {
                 throw new CommandException(ExitCode.FAILED, "there is no token '" + name + "'");
             }
             if (access.isOpen()) {
                 terminal.err()
                         .println(
-                                "stave: that was the last token: everybody on this machine may now use a server that listens"
-                                        + " only here, and nobody one that listens beyond it");
+                                "stave: that was the last token: a server that listens only on this machine is now open to all local users, and one that listens on a network rejects everyone");
             }
         }
     }

@@ -14,17 +14,19 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Clients that each write one new key after the other, to another node when theirs does not answer. */
+/**
+ * The write load of the cluster tour. Each client writes new keys in sequence and fails over to another node on error.
+ */
 final class TourClients implements AutoCloseable {
 
     private static final int CLIENTS = 8;
-    private static final int CONNECT_MILLIS = 1_000;
-    private static final int ANSWER_MILLIS = 15_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
+    private static final int READ_TIMEOUT_MILLIS = 15_000;
 
     private final List<TourNode> nodes;
     private final List<Thread> threads = new ArrayList<>();
 
-    /** Which of its keys each client was told to be written. */
+    /** The acknowledged keys of each client. */
     private final List<BitSet> written = new ArrayList<>();
 
     private final AtomicLong acknowledged = new AtomicLong();
@@ -33,7 +35,7 @@ final class TourClients implements AutoCloseable {
     private volatile long atMark;
     private final AtomicLong firstAfter = new AtomicLong();
 
-    /** Nodes may be replaced in the list meanwhile. */
+    /** Nodes in the list may be replaced while the clients run. */
     TourClients(List<TourNode> nodes) {
         this.nodes = nodes;
         for (int i = 0; i < CLIENTS; i++) {
@@ -65,7 +67,7 @@ final class TourClients implements AutoCloseable {
                     node++;
                 }
             } catch (IOException e) {
-                node++; // nobody knows whether it was written
+                node++; // the outcome is unknown
             }
         }
     }
@@ -74,13 +76,13 @@ final class TourClients implements AutoCloseable {
         return "value " + number + " of client " + client;
     }
 
-    /** Puts a value or, without one, gets it; null if the answer is no success. */
+    /** Puts a value, or gets one if {@code value} is null. Returns null on an error response. */
     private static @Nullable String request(TourNode node, int client, int number, @Nullable String value)
             throws IOException {
         URI uri = URI.create("http://127.0.0.1:" + node.httpPort() + "/kv/" + client + "/" + number);
         HttpURLConnection connection = (HttpURLConnection) uri.toURL().openConnection();
-        connection.setConnectTimeout(CONNECT_MILLIS);
-        connection.setReadTimeout(ANSWER_MILLIS);
+        connection.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
+        connection.setReadTimeout(READ_TIMEOUT_MILLIS);
         if (value == null) {
             connection.setRequestProperty("X-Consistency-Level", "one");
         } else {
@@ -91,7 +93,7 @@ final class TourClients implements AutoCloseable {
             }
         }
         boolean done = connection.getResponseCode() == HttpURLConnection.HTTP_OK;
-        // To its end, so that the connection is used again.
+        // Drain the response so that the connection can be reused.
         try (InputStream in = done ? connection.getInputStream() : connection.getErrorStream()) {
             String answer = new String(in.readAllBytes(), StandardCharsets.UTF_8);
             return done ? answer : null;
@@ -102,7 +104,7 @@ final class TourClients implements AutoCloseable {
         return acknowledged.get();
     }
 
-    /** Begins to measure how long nobody is told that something was written. */
+    /** Starts measuring the write outage. */
     void mark() {
         atMark = acknowledged();
         marked = System.nanoTime();
@@ -112,7 +114,7 @@ final class TourClients implements AutoCloseable {
         return acknowledged() - atMark;
     }
 
-    /** How long it took from the mark until a write was acknowledged that had begun after it. */
+    /** The time from the mark until the first acknowledgement of a write started after it. */
     Duration gap() {
         return Duration.ofNanos(firstAfter.get() - marked);
     }
@@ -124,7 +126,7 @@ final class TourClients implements AutoCloseable {
         }
     }
 
-    /** Counts the acknowledged writes that the replica of a node has, with their values. */
+    /** Counts the acknowledged writes that a node's own replica holds with the right value. */
     long found(TourNode node) throws InterruptedException {
         AtomicLong found = new AtomicLong();
         List<Thread> readers = new ArrayList<>();
@@ -136,7 +138,7 @@ final class TourClients implements AutoCloseable {
                         long unused = found.incrementAndGet();
                     }
                 } catch (IOException e) {
-                    // It is not found, then.
+                    // Counts as not found.
                 }
             }));
             reader.start();

@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** A server in a process of its own. */
+/** A node of the cluster tour, running in a child process. */
 final class TourNode {
 
     private static final Pattern URL = Pattern.compile("http://127\\.0\\.0\\.1:(\\d+)/");
@@ -31,7 +31,7 @@ final class TourNode {
         this.httpPort = httpPort;
     }
 
-    /** Starts one and returns when it serves HTTP. */
+    /** Starts a node and returns once it serves HTTP. */
     static TourNode start(Path data, List<String> more) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 ProcessHandle.current().info().command().orElse("java"),
@@ -51,7 +51,7 @@ final class TourNode {
         Process process = new ProcessBuilder(command)
                 .redirectError(ProcessBuilder.Redirect.appendTo(log(data).toFile()))
                 .start();
-        // Not to be closed: the process would die of its next word.
+        // Keep the pipe open: the process would die on its next write.
         BufferedReader said =
                 new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
         for (String line = said.readLine(); line != null; line = said.readLine()) {
@@ -91,7 +91,7 @@ final class TourNode {
         }
     }
 
-    /** Kills it with SIGKILL, and returns when it is gone. */
+    /** Kills the process with SIGKILL and waits for it to exit. */
     void kill() {
         process.destroyForcibly();
         try {

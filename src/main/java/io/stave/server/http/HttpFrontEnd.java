@@ -6,7 +6,7 @@ import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.stave.server.http.console.ConsoleFile;
 import io.stave.server.http.exchange.ClientConnection;
 import io.stave.server.http.exchange.Exchange;
-import io.stave.server.http.exchange.Guard;
+import io.stave.server.http.exchange.HttpAuthorizer;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.http.exchange.RequestTarget;
@@ -15,20 +15,20 @@ import io.stave.server.http.grpc.GrpcCall;
 import io.stave.server.http.grpc.GrpcFrontEnd;
 import io.stave.server.http.grpc.GrpcStore;
 import io.stave.server.http.routes.ChangeFeed;
-import io.stave.server.http.routes.ManyKeys;
-import io.stave.server.http.routes.Reports;
-import io.stave.server.http.routes.Shape;
-import io.stave.server.http.routes.ValueReader;
-import io.stave.server.http.routes.ValueWriter;
+import io.stave.server.http.routes.KeyReadHandler;
+import io.stave.server.http.routes.KeyWriteHandler;
+import io.stave.server.http.routes.MultiKeyHandler;
+import io.stave.server.http.routes.ResponseFormat;
+import io.stave.server.http.routes.StatusHandler;
 import io.stave.server.metrics.HotKeys;
-import io.stave.server.metrics.Requests;
-import io.stave.server.service.Key;
+import io.stave.server.metrics.RequestMetrics;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
-import io.stave.server.util.Shared;
-import io.stave.server.util.SparePlace;
+import io.stave.server.util.ProbeSlot;
+import io.stave.server.util.ServerContext;
 import io.vertx.core.Context;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -41,14 +41,14 @@ import java.util.Date;
 import java.util.Locale;
 import java.util.Set;
 
-/** Answers HTTP requests. One for each event loop, which alone calls it. */
+/** Routes HTTP requests to their handlers. Each event loop has its own instance and is its only caller. */
 public final class HttpFrontEnd implements Handler<HttpServerRequest> {
 
-    /** After so many seconds without a word a connection is to be closed. */
+    /** Idle timeout of a connection. */
     public static final int IDLE_SECONDS = SlowClients.IDLE_SECONDS;
 
-    private static final String RAW = "/kv";
-    private static final String KEYS = "/api/v1/keys";
+    private static final String RAW_PATH = "/kv";
+    private static final String KEYS_PATH = "/api/v1/keys";
     private static final Set<String> PROBES = Set.of("/livez", "/readyz", GrpcFrontEnd.HEALTH);
     private static final int SECOND = 1_000;
     private static final CharSequence NAMESPACE = HttpHeaders.createOptimized("stave-namespace");
@@ -56,42 +56,42 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
     private static final CharSequence CONSISTENCY = HttpHeaders.createOptimized("x-consistency-level");
 
     private final Context context;
-    private final Guard guard;
-    private final ValueReader reader;
-    private final ValueWriter writer;
-    private final ManyKeys manyKeys;
+    private final HttpAuthorizer guard;
+    private final KeyReadHandler reader;
+    private final KeyWriteHandler writer;
+    private final MultiKeyHandler manyKeys;
     private final ChangeFeed changedKeys;
-    private final Reports reports;
+    private final StatusHandler reports;
     private final GrpcFrontEnd grpc;
     private final SlowClients slowClients;
-    private final HotKeys.Listener hotKeys;
-    private final Requests.Kind get;
-    private final Requests.Kind put;
-    private final Requests.Kind delete;
-    private final Requests.Kind batch;
-    private final Requests.Kind list;
-    private final Requests.Kind changes;
-    private final Requests.Kind other;
+    private final HotKeys.Sampler hotKeys;
+    private final RequestMetrics.Kind get;
+    private final RequestMetrics.Kind put;
+    private final RequestMetrics.Kind delete;
+    private final RequestMetrics.Kind batch;
+    private final RequestMetrics.Kind list;
+    private final RequestMetrics.Kind changes;
+    private final RequestMetrics.Kind other;
 
-    /** The time as HTTP writes it, renewed each second. */
+    /** The cached {@code Date} header, refreshed every second. */
     private CharSequence date = now();
 
     /**
-     * Creates it for the event loop that calls this.
+     * Creates the front end for the calling event loop.
      *
-     * @param listening the name or address that the server was asked to listen on
+     * @param listening the configured listen name or address
      */
-    public HttpFrontEnd(Vertx vertx, Shared shared, String listening) {
+    public HttpFrontEnd(Vertx vertx, ServerContext shared, String listening) {
         this.context = vertx.getOrCreateContext();
-        this.guard = new Guard(shared, listening);
+        this.guard = new HttpAuthorizer(shared, listening);
         this.slowClients = new SlowClients(shared.memory());
         MemoryQueue memory = new MemoryQueue(vertx);
-        this.reader = new ValueReader(shared, memory);
-        this.writer = new ValueWriter(shared, memory);
+        this.reader = new KeyReadHandler(shared, memory);
+        this.writer = new KeyWriteHandler(shared, memory);
         this.hotKeys = shared.requests().recent().hotKeys().listener();
-        this.manyKeys = new ManyKeys(shared, memory, hotKeys);
+        this.manyKeys = new MultiKeyHandler(shared, memory, hotKeys);
         this.changedKeys = new ChangeFeed(shared, memory);
-        this.reports = new Reports(vertx, shared);
+        this.reports = new StatusHandler(vertx, shared);
         this.grpc =
                 new GrpcFrontEnd(guard, memory, reports, new GrpcStore(shared, guard, hotKeys, memory, reader, writer));
         this.get = shared.requests().kind("http", "get");
@@ -109,9 +109,9 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
     }
 
     /**
-     * Takes note of a connection.
+     * Registers a connection.
      *
-     * @param closed to be called once, when the connection has ended
+     * @param closed called once when the connection closes
      */
     public void connect(HttpConnection connection, Runnable closed) {
         slowClients.connected(connection);
@@ -121,13 +121,13 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
         });
     }
 
-    /** What happens once a second. */
+    /** Runs once per second. */
     void checkClients() {
         date = now();
         slowClients.check();
     }
 
-    /** Has each answer say when it was made, and that a cache must ask whether it is still true. */
+    /** Starts an exchange. Every response carries a date and requires caches to revalidate. */
     private Exchange begin(HttpServerRequest request) {
         request.response().putHeader(HttpHeaders.DATE, date).putHeader(HttpHeaders.CACHE_CONTROL, NO_CACHE);
         ClientConnection client = slowClients.of(request.connection());
@@ -136,7 +136,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
         return exchange;
     }
 
-    /** Answers what is no HTTP request, or one whose line or headers are too long. */
+    /** Rejects a malformed request, or one whose request line or headers are too long. */
     public void refuse(HttpServerRequest request) {
         Throwable cause = request.decoderResult().cause();
         Exchange exchange = begin(request);
@@ -145,8 +145,8 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
                 cause instanceof TooLongHttpLineException
                         ? new HttpException(414, "URL_TOO_LONG", "the URL is too long; a key has at most 65000 bytes")
                         : cause instanceof TooLongHttpHeaderException
-                                ? new HttpException(431, "HEADERS_TOO_LONG", "all headers together are too long")
-                                : HttpException.invalid("this is no HTTP request: " + cause.getMessage()));
+                                ? new HttpException(431, "HEADERS_TOO_LONG", "the request headers are too long")
+                                : HttpException.invalid("malformed HTTP request: " + cause.getMessage()));
     }
 
     @Override
@@ -157,7 +157,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
                 return;
             }
             guard.requireHost(exchange);
-            SparePlace spare = exchange.client().sparePlace();
+            ProbeSlot spare = exchange.client().sparePlace();
             if (spare != null) {
                 spare.waitForServer();
                 requireProbe(exchange);
@@ -172,54 +172,55 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
         }
     }
 
-    /** Refuses all but a probe, and has the connection end with the answer: the place is for the next probe. */
+    /** Rejects everything but health probes, and closes the connection after the response to free the reserved slot. */
     private static void requireProbe(Exchange exchange) {
         if (exchange.request().version() != HttpVersion.HTTP_2) {
             exchange.response().putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
         }
         exchange.atEnd(() -> {
-            if (exchange.request().isEnded()) { // who still sends a body would else not see the answer
+            if (exchange.request().isEnded()) { // a client that is still sending would miss the response
                 exchange.request().connection().close();
             }
         });
         if (!PROBES.contains(exchange.target().path())) {
-            throw HttpException.busy("all connections that this server takes are in use, and only probes are answered;"
-                    + " try again soon, with fewer connections, or raise --max-connections");
+            throw HttpException.busy(
+                    "connection limit reached, only health probes are served; retry with fewer connections, or raise --max-connections");
         }
     }
 
     private void route(Exchange exchange) {
         RequestTarget target = exchange.target();
         String path = target.path();
-        if (path.startsWith(RAW) && (path.length() == RAW.length() || path.charAt(RAW.length()) == '/')) {
-            key(exchange, path.substring(Math.min(path.length(), RAW.length() + 1)), true);
-        } else if (path.startsWith(KEYS + "/") || path.equals(KEYS) && target.has("key64")) {
-            key(exchange, path.substring(Math.min(path.length(), KEYS.length() + 1)), false);
+        if (path.startsWith(RAW_PATH)
+                && (path.length() == RAW_PATH.length() || path.charAt(RAW_PATH.length()) == '/')) {
+            key(exchange, path.substring(Math.min(path.length(), RAW_PATH.length() + 1)), true);
+        } else if (path.startsWith(KEYS_PATH + "/") || path.equals(KEYS_PATH) && target.has("key64")) {
+            key(exchange, path.substring(Math.min(path.length(), KEYS_PATH.length() + 1)), false);
         } else {
             switch (path) {
-                case KEYS -> {
+                case KEYS_PATH -> {
                     exchange.countAs(list);
-                    if (takes(exchange, "GET", "HEAD")) {
+                    if (checkMethod(exchange, "GET", "HEAD")) {
                         target.allow("prefix", "limit", "cursor", "values", "changes", "namespace");
                         manyKeys.list(exchange, admit(exchange, Right.READ), consistency(exchange));
                     }
                 }
                 case "/api/v1/changes" -> {
                     exchange.countAs(changes);
-                    if (takes(exchange, "GET")) {
+                    if (checkMethod(exchange, "GET")) {
                         target.allow("prefix", "after", "wait", "limit", "values", "namespace");
-                        changedKeys.answer(exchange, admit(exchange, Right.READ));
+                        changedKeys.handle(exchange, admit(exchange, Right.READ));
                     }
                 }
                 case "/api/v1/batch" -> {
                     exchange.countAs(batch);
-                    if (takes(exchange, "POST")) {
+                    if (checkMethod(exchange, "POST")) {
                         target.allow("namespace", "atomic");
                         manyKeys.batch(exchange, admit(exchange, Right.WRITE), consistency(exchange));
                     }
                 }
                 case "/api/v1/checkpoint" -> {
-                    if (takes(exchange, "POST")) {
+                    if (checkMethod(exchange, "POST")) {
                         guard.admit(exchange, Right.ADMIN, null);
                         reports.checkpoint(exchange);
                     }
@@ -229,11 +230,11 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
         }
     }
 
-    /** Answers at paths where there is only something to read. */
+    /** Serves the read-only endpoints. */
     private void report(Exchange exchange, String path) {
         Runnable answer =
                 switch (path) {
-                    case "/livez" -> () -> Reports.live(exchange);
+                    case "/livez" -> () -> StatusHandler.live(exchange);
                     case "/readyz" -> () -> reports.ready(exchange);
                     case "/metrics" ->
                         () -> {
@@ -254,7 +255,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
                     case "/api/v1/namespaces" -> () -> reports.namespaces(exchange, guard.identify(exchange));
                     default -> file(exchange, path);
                 };
-        if (takes(exchange, "GET", "HEAD")) {
+        if (checkMethod(exchange, "GET", "HEAD")) {
             answer.run();
         }
     }
@@ -262,8 +263,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
     private static Runnable file(Exchange exchange, String path) {
         ConsoleFile file = ConsoleFile.at(path);
         if (file == null) {
-            throw new HttpException(
-                    404, "NOT_FOUND", "there is nothing at this path; keys are at /kv/KEY and " + KEYS + "/KEY");
+            throw new HttpException(404, "NOT_FOUND", "no such path; keys are at /kv/KEY and " + KEYS_PATH + "/KEY");
         }
         return () -> {
             ConsoleFile.HEADERS.forEach(exchange.response()::putHeader);
@@ -271,7 +271,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
         };
     }
 
-    /** Serves one key: what follows the route, or the parameter {@code key64}. */
+    /** Serves a single key, taken from the rest of the path or from the {@code key64} parameter. */
     private void key(Exchange exchange, String path, boolean raw) {
         RequestTarget target = exchange.target();
         switch (exchange.request().method().name()) {
@@ -283,7 +283,7 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
                         exchange,
                         key(target, namespace, path),
                         consistency(exchange),
-                        raw ? Shape.BYTES : Shape.of(exchange.header(HttpHeaders.ACCEPT)));
+                        raw ? ResponseFormat.BYTES : ResponseFormat.of(exchange.header(HttpHeaders.ACCEPT)));
             }
             case "PUT" -> {
                 exchange.countAs(put);
@@ -298,19 +298,19 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
                 writer.delete(exchange, namespace, key(target, namespace, path), consistency(exchange));
             }
             default -> {
-                boolean unused = takes(exchange, "GET", "HEAD", "PUT", "DELETE");
+                boolean unused = checkMethod(exchange, "GET", "HEAD", "PUT", "DELETE");
             }
         }
     }
 
-    private Key key(RequestTarget target, Namespace namespace, String path) {
+    private NamespacedKey key(RequestTarget target, Namespace namespace, String path) {
         byte[] other = target.base64("key64");
         if (path.isEmpty() == (other == null)) {
             throw HttpException.invalid(
-                    "a key follows the last / of the path, or is given in base64 as 'key64'; one of the two is needed");
+                    "specify the key either at the end of the path or in base64 as 'key64', but not both");
         }
-        Key key = Key.of(namespace, other == null ? RequestTarget.decode(path) : other);
-        hotKeys.asked(namespace, key);
+        NamespacedKey key = NamespacedKey.of(namespace, other == null ? RequestTarget.decode(path) : other);
+        hotKeys.onRequest(namespace, key);
         return key;
     }
 
@@ -332,22 +332,22 @@ public final class HttpFrontEnd implements Handler<HttpServerRequest> {
         try {
             return Consistency.valueOf(level.strip().toUpperCase(Locale.ROOT));
         } catch (IllegalArgumentException e) {
-            throw HttpException.invalid("X-Consistency-Level is one, quorum or all, not '" + level + "'");
+            throw HttpException.invalid("X-Consistency-Level must be one, quorum or all, not '" + level + "'");
         }
     }
 
     /**
-     * {@return whether a path takes what is asked of it} If only that is the question, it is answered here: load
-     * balancers ask it to see whether somebody is there.
+     * {@return whether the path supports the request's method} Responds to {@code OPTIONS} directly, since load
+     * balancers use it as a health check.
      */
-    private static boolean takes(Exchange exchange, String... methods) {
+    private static boolean checkMethod(Exchange exchange, String... methods) {
         String method = exchange.request().method().name();
         if (Arrays.asList(methods).contains(method)) {
             return true;
         }
         String allowed = String.join(", ", methods);
         if (!method.equals("OPTIONS")) {
-            throw new HttpException(405, "METHOD_NOT_ALLOWED", "this path takes " + allowed).with("Allow", allowed);
+            throw new HttpException(405, "METHOD_NOT_ALLOWED", "this path supports " + allowed).with("Allow", allowed);
         }
         exchange.response().putHeader(HttpHeaders.ALLOW, allowed);
         exchange.count();

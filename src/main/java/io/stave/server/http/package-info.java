@@ -1,4 +1,4 @@
-/** The port for HTTP and gRPC: finds the route of each request. */
+/** The HTTP and gRPC front end, which routes each request to its handler. */
 @NullMarked
 package io.stave.server.http;
 

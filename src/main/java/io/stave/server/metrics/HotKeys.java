@@ -1,7 +1,7 @@
 package io.stave.server.metrics;
 
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -11,91 +11,91 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the keys that requests are about most. Of many requests one is remembered, for all around it; the last few
- * thousand of those say which keys are hot.
+ * Finds the most frequently requested keys by sampling. Each sample stands for a number of requests, and the last few
+ * thousand samples are kept.
  */
 public final class HotKeys {
 
-    /** A key and how often it is asked for. */
-    public record HotKey(Namespace namespace, Key key, double perSecond) {}
+    /** A key and its request rate. */
+    public record HotKey(Namespace namespace, NamespacedKey key, double perSecond) {}
 
-    private record Sample(Namespace namespace, Key key, int stands, long nanos) {}
+    private record Sample(Namespace namespace, NamespacedKey key, int stands, long nanos) {}
 
     private static final int SAMPLES = 4_096;
 
-    /** So many samples within a second are enough; if there are more, each has to stand for more requests. */
-    private static final int ENOUGH = 400;
+    /** Above this many samples per second, the sampling interval is doubled. */
+    private static final int TARGET_SAMPLES_PER_SECOND = 400;
 
-    private static final int MOST_STANDS = 128;
+    private static final int MAX_SAMPLING_INTERVAL = 128;
 
-    /** Longer keys are left out, for the samples have to fit into a small heap. */
-    private static final int LONGEST_KEY = 500;
+    /** Longer keys are ignored, so that the samples fit into a small heap. */
+    private static final int MAX_KEY_LENGTH = 500;
 
-    /** What has a smaller share of all requests does not stand out. */
-    private static final double LEAST_SHARE = 0.005;
+    /** Keys with a smaller share of all requests are not reported. */
+    private static final double MIN_SHARE = 0.005;
 
     private static final double SECOND = TimeUnit.SECONDS.toNanos(1);
 
-    /** For how many requests the next samples stand. */
-    private volatile int stands = 1;
+    /** The number of requests that each new sample stands for. */
+    private volatile int samplingInterval = 1;
 
     // Guarded by this.
     private final @Nullable Sample[] samples = new @Nullable Sample[SAMPLES];
 
-    /** The place of the oldest, which the next one takes. */
+    /** The index of the oldest sample, which is overwritten next. */
     private int next;
 
     private int taken;
 
-    /** Hears of the requests of one event loop, which alone calls it. */
-    public final class Listener {
+    /** Samples the requests of one event loop, which is its only caller. */
+    public final class Sampler {
         private int current = 1;
         private int left = 1;
 
-        /** Takes note of a request about a key. */
-        public void asked(Namespace namespace, Key key) {
+        /** Records a request for a key. */
+        public void onRequest(Namespace namespace, NamespacedKey key) {
             if (--left == 0) {
                 add(new Sample(namespace, key, current, System.nanoTime()));
-                current = stands;
-                // At random, for requests often come in a fixed order.
+                current = samplingInterval;
+                // Randomized, because requests often arrive in a fixed pattern.
                 left = current == 1 ? 1 : ThreadLocalRandom.current().nextInt(1, 2 * current);
             }
         }
     }
 
-    /** Creates what an event loop needs to tell of its requests. */
-    public Listener listener() {
-        return new Listener();
+    /** Creates the sampler for an event loop. */
+    public Sampler listener() {
+        return new Sampler();
     }
 
     private synchronized void add(Sample sample) {
-        if (sample.key.length() <= LONGEST_KEY) {
+        if (sample.key.length() <= MAX_KEY_LENGTH) {
             samples[next] = sample;
             next = (next + 1) % SAMPLES;
         }
-        if (++taken == ENOUGH) {
+        if (++taken == TARGET_SAMPLES_PER_SECOND) {
             taken = 0;
-            stands = Math.min(MOST_STANDS, 2 * stands);
+            samplingInterval = Math.min(MAX_SAMPLING_INTERVAL, 2 * samplingInterval);
         }
     }
 
-    /** To be called once a second. */
-    synchronized void second() {
-        if (taken < ENOUGH / 2) {
-            stands = Math.max(1, stands / 2);
+    /** Call once per second. */
+    synchronized void tick() {
+        if (taken < TARGET_SAMPLES_PER_SECOND / 2) {
+            samplingInterval = Math.max(1, samplingInterval / 2);
         }
         taken = 0;
     }
 
     /**
-     * {@return the hottest keys of the last seconds, the hottest first}
+     * {@return the hottest keys, hottest first}
      *
-     * @param seconds how many of them
-     * @param limit how many keys at most
+     * @param seconds the length of the window
+     * @param limit the maximum number of keys
      */
     List<HotKey> hottest(int seconds, int limit) {
         long now = System.nanoTime();
-        Map<Key, HotKey> found = new HashMap<>();
+        Map<NamespacedKey, HotKey> found = new HashMap<>();
         double all = 0;
         synchronized (this) {
             long span = TimeUnit.SECONDS.toNanos(seconds);
@@ -111,7 +111,7 @@ public final class HotKeys {
                 }
             }
         }
-        double least = all * LEAST_SHARE;
+        double least = all * MIN_SHARE;
         return found.values().stream()
                 .filter(key -> key.perSecond >= least)
                 .sorted(Comparator.comparingDouble(HotKey::perSecond).reversed())

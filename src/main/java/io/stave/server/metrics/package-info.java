@@ -1,4 +1,4 @@
-/** How many requests there were, how long they took, and which keys and namespaces they were about. */
+/** Request metrics: counts, latencies and hot keys. */
 @NullMarked
 package io.stave.server.metrics;
 

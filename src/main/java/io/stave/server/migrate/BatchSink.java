@@ -21,51 +21,51 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts strings and hashes into a server, many at a time, and counts what comes. One batch is under way while the next
- * one gathers, and never two: of a key that comes twice, the later value stays.
+ * Writes imported strings and hashes to a server in batches, and counts them. Only one batch is in flight while the
+ * next is being filled, so the later value wins if a key occurs twice.
  */
-final class BatchSink implements Sink, AutoCloseable {
+final class BatchSink implements ImportSink, AutoCloseable {
 
-    /** Values up to here go in batches. */
-    private static final int SHORT = 1 << 17;
+    /** Values up to this length are batched. */
+    private static final int MAX_BATCHED_VALUE = 1 << 17;
 
-    /** Values up to here are held in memory, so that they can be sent again. */
-    private static final int HELD = 1 << 20;
+    /** Values up to this length are buffered so that they can be retried. */
+    private static final int MAX_BUFFERED_VALUE = 1 << 20;
 
-    /** When a batch is sent. The server takes up to 1 MiB. */
-    private static final int FULL_BYTES = 1 << 19;
+    /** A batch is sent once it reaches this size. The server accepts up to 1 MiB. */
+    private static final int BATCH_BYTES = 1 << 19;
 
-    private static final int FULL_COUNT = 5_000;
+    private static final int BATCH_OPERATIONS = 5_000;
 
-    private static final long LONGEST_TTL_SECONDS = 36_500L * 24 * 60 * 60;
+    private static final long MAX_TTL_SECONDS = 36_500L * 24 * 60 * 60;
 
     private final ServerClient server;
     private final ExecutorService sender = Executors.newSingleThreadExecutor(DaemonThreads.named("stave-import"));
 
-    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream(2 * FULL_BYTES);
+    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream(2 * BATCH_BYTES);
     private @Nullable JsonGenerator json;
     private int puts;
     private int deletes;
-    private long gatheredFor;
-    private @Nullable Future<Batch> underWay;
+    private long batchDatabase;
+    private @Nullable Future<Batch> inFlight;
 
     private long sent;
     private long imported;
     private long deleted;
     private long expired;
-    private final Map<String, LeftOut> leftOut = new LinkedHashMap<>();
+    private final Map<String, Skipped> leftOut = new LinkedHashMap<>();
     private long libraries;
     private String library = "";
 
-    /** How many operations of each kind a batch has. */
+    /** The operation counts of a batch. */
     private record Batch(int puts, int deletes) {}
 
-    /** Keys of one kind that are not brought over. */
-    private static final class LeftOut {
+    /** The keys skipped for one reason. */
+    private static final class Skipped {
         private long count;
         private final String example;
 
-        LeftOut(String example) {
+        Skipped(String example) {
             this.example = example;
         }
     }
@@ -87,13 +87,13 @@ final class BatchSink implements Sink, AutoCloseable {
     @Override
     public void hash(long database, byte[] key, long expiry, HashFields fields) throws IOException {
         long now = System.currentTimeMillis();
-        String obstacle = fields.obstacle();
+        String obstacle = fields.skipReason();
         if (expiry <= now) {
             expired++;
         } else if (obstacle != null) {
-            leftOut(obstacle, database, key);
+            skipped(obstacle, database, key);
         } else if (fields.isEmpty()) {
-            expired++; // each by itself
+            expired++; // every field has expired
         } else {
             byte[] bytes = fields.hash().bytes();
             String ttl = expiry == NEVER ? null : ttl(expiry - now);
@@ -101,11 +101,11 @@ final class BatchSink implements Sink, AutoCloseable {
         }
     }
 
-    /** Puts a value; a type of null is a string. */
+    /** Puts a value. A null type means string. */
     private void put(
             long database, byte[] key, @Nullable String type, @Nullable String ttl, long length, InputStream value)
             throws IOException {
-        if (length <= SHORT) {
+        if (length <= MAX_BATCHED_VALUE) {
             byte[] whole = value.readNBytes((int) length);
             JsonGenerator batch = batch(database);
             batch.writeStartObject();
@@ -125,13 +125,13 @@ final class BatchSink implements Sink, AutoCloseable {
         } else {
             finish();
             sent++;
-            InputStream body = length <= HELD ? new ByteArrayInputStream(value.readNBytes((int) length)) : value;
+            InputStream body =
+                    length <= MAX_BUFFERED_VALUE ? new ByteArrayInputStream(value.readNBytes((int) length)) : value;
             server.put(database, key, type, ttl, length, body);
             imported++;
         }
     }
 
-    /** Deletes a key of the server. */
     void delete(long database, byte[] key) throws IOException {
         JsonGenerator batch = batch(database);
         batch.writeStartObject();
@@ -142,16 +142,16 @@ final class BatchSink implements Sink, AutoCloseable {
         sendIfFull();
     }
 
-    /** As the server reads it: milliseconds have nine digits at most, and seconds end after a hundred years. */
+    /** Formats a TTL within the server's limits: nine digits for milliseconds, 100 years for seconds. */
     private static String ttl(long millis) {
-        return millis < 1_000_000_000 ? millis + "ms" : String.valueOf(Math.min(millis / 1000, LONGEST_TTL_SECONDS));
+        return millis < 1_000_000_000 ? millis + "ms" : String.valueOf(Math.min(millis / 1000, MAX_TTL_SECONDS));
     }
 
     @Override
-    public void leftOut(String kind, long database, byte[] key) {
+    public void skipped(String kind, long database, byte[] key) {
         leftOut.computeIfAbsent(
                         kind,
-                        unused -> new LeftOut(
+                        unused -> new Skipped(
                                 "'" + Text.safe(new String(key, StandardCharsets.UTF_8)) + "' in database " + database))
                 .count++;
     }
@@ -161,16 +161,16 @@ final class BatchSink implements Sink, AutoCloseable {
         library = libraries++ == 0 ? Text.safe(name) : library;
     }
 
-    /** {@return how many libraries of functions there are} */
+    /** {@return the number of function libraries, as a phrase} */
     private String countedLibraries() {
         return Units.count(libraries) + (libraries == 1 ? " library" : " libraries") + " of functions";
     }
 
-    /** {@return where to write an operation} */
+    /** {@return the generator of the current batch} */
     private JsonGenerator batch(long database) throws IOException {
-        if (database != gatheredFor) {
+        if (database != batchDatabase) {
             send();
-            gatheredFor = database;
+            batchDatabase = database;
         }
         JsonGenerator open = json;
         if (open == null) {
@@ -182,12 +182,12 @@ final class BatchSink implements Sink, AutoCloseable {
     }
 
     private void sendIfFull() throws IOException {
-        if (puts + deletes == FULL_COUNT || bytes.size() >= FULL_BYTES) {
+        if (puts + deletes == BATCH_OPERATIONS || bytes.size() >= BATCH_BYTES) {
             send();
         }
     }
 
-    /** Sends what has gathered, when the batch before it is done. */
+    /** Sends the current batch once the previous one has completed. */
     private void send() throws IOException {
         await();
         if (json != null) {
@@ -200,18 +200,18 @@ final class BatchSink implements Sink, AutoCloseable {
             sent += puts;
             puts = 0;
             deletes = 0;
-            long database = gatheredFor;
-            underWay = sender.submit(() -> {
+            long database = batchDatabase;
+            inFlight = sender.submit(() -> {
                 server.batch(database, operations);
                 return batch;
             });
         }
     }
 
-    /** Returns when the server has answered what is under way. */
+    /** Waits for the batch in flight. */
     void await() throws IOException {
-        Future<Batch> batch = underWay;
-        underWay = null;
+        Future<Batch> batch = inFlight;
+        inFlight = null;
         if (batch != null) {
             try {
                 Batch done = batch.get();
@@ -232,13 +232,16 @@ final class BatchSink implements Sink, AutoCloseable {
         }
     }
 
-    /** Returns when the server has everything that came so far. */
+    /** Sends everything that is buffered and waits for it. */
     void finish() throws IOException {
         send();
         await();
     }
 
-    /** {@return how many keys came before a failure; a server may have taken a part of what it then refused} */
+    /**
+     * {@return a description of how many keys were imported before a failure} A failed batch may have been partly
+     * applied.
+     */
     String progress() {
         if (sent == 0) {
             return "nothing was imported";
@@ -247,12 +250,12 @@ final class BatchSink implements Sink, AutoCloseable {
                 + Units.counted(sent, "key") + (sent == 1 ? " was" : " were") + " imported before that";
     }
 
-    /** {@return whether all was brought over, but keys that had expired} */
+    /** {@return whether everything but expired keys was imported} */
     boolean isComplete() {
         return leftOut.isEmpty() && libraries == 0;
     }
 
-    /** {@return what was not brought over, a line for each kind} */
+    /** {@return one line for each kind of skipped data} */
     List<String> remarks() {
         List<String> lines = new ArrayList<>();
         leftOut.forEach((kind, keys) ->
@@ -263,7 +266,7 @@ final class BatchSink implements Sink, AutoCloseable {
         return lines;
     }
 
-    /** {@return what was brought over, in one line} */
+    /** {@return a one-line summary of the import} */
     String summary() {
         long others = leftOut.values().stream().mapToLong(keys -> keys.count).sum();
         List<String> missing = new ArrayList<>();

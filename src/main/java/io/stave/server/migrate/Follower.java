@@ -3,13 +3,13 @@ package io.stave.server.migrate;
 import io.stave.Durability;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.runtime.DaemonThreads;
 import io.stave.server.service.Command.Put;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Transaction;
 import java.io.IOException;
@@ -21,21 +21,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a copy of what a server has, or a cluster, in the store of another one. Each namespace has a thread, which
- * waits for changes, and one more looks for new namespaces.
+ * Asynchronously replicates a server or cluster into a local store. Each namespace has a thread that polls for changes,
+ * and one more thread discovers new namespaces.
  */
 public final class Follower implements AutoCloseable {
 
     private static final int PORT = 7379;
 
-    /** Says that a store is a copy, so that no other one is overwritten. */
-    private static final Key MARKER = Key.ofServers("copy");
+    /** Marks a store as a copy, so that no other store is ever overwritten. */
+    private static final NamespacedKey MARKER = NamespacedKey.clusterRecord("copy");
 
-    /** For how long the source may wait for a change: so old an idle copy may seem to be. */
+    /** The long-poll timeout, and so the lag that an idle copy may report. */
     private static final int WAIT_MILLIS = 2_000;
 
-    private static final int SHORTEST_PAUSE_MILLIS = 200;
-    private static final int LONGEST_PAUSE_MILLIS = 5_000;
+    private static final int MIN_BACKOFF_MILLIS = 200;
+    private static final int MAX_BACKOFF_MILLIS = 5_000;
 
     private final SourceServer source;
     private final SourceCheck check;
@@ -43,21 +43,21 @@ public final class Follower implements AutoCloseable {
     private final Map<Namespace, NamespaceCopy> namespaces = new ConcurrentHashMap<>();
     private final CountDownLatch ended = new CountDownLatch(1);
 
-    /** When the source was asked for its namespaces, and has answered; in milliseconds since 1970, or 0. */
-    private volatile long looked;
+    /** Start of the last successful namespace listing in epoch milliseconds, or 0. */
+    private volatile long lastDiscoveryMillis;
 
     private volatile @Nullable String trouble;
     private volatile @Nullable RuntimeException failure;
 
     /**
-     * How the copy is.
+     * The state of the copy.
      *
-     * @param lagMillis for how long it may have missed changes; -1 before it was complete for the first time
-     * @param complete whether it has come to the present since it was opened
-     * @param copied how many keys were put or deleted since then
-     * @param trouble why the source could not be read, or the copy written, the last time; null if they could
+     * @param lagMillis the maximum staleness; -1 until the first complete copy
+     * @param complete whether it has caught up since it was opened
+     * @param copied keys put or deleted since it was opened
+     * @param trouble why the last attempt to read the source or write the copy failed; null if it succeeded
      */
-    public record Figures(
+    public record Status(
             long lagMillis,
             boolean complete,
             int namespaces,
@@ -71,12 +71,12 @@ public final class Follower implements AutoCloseable {
         if (copy.get(MARKER, Consistency.QUORUM).join() == null) {
             if (!copy.namespaces().join().isEmpty()) {
                 throw new CommandException(
-                        ExitCode.FAILED, "there is other data in this directory, and no copy: name an empty one");
+                        ExitCode.FAILED, "this directory holds other data, not a copy: use an empty one");
             }
             var unused = copy.execute(Transaction.of(new Put(MARKER, new byte[0])), Consistency.QUORUM)
                     .join();
         }
-        for (Namespace namespace : copy.namespaces().join()) { // the source may have lost all keys of one
+        for (Namespace namespace : copy.namespaces().join()) { // the source may no longer have any keys in it
             if (recopy) {
                 add(namespace).recopy();
             } else {
@@ -84,27 +84,27 @@ public final class Follower implements AutoCloseable {
             }
         }
         namespaces.forEach(this::run);
-        start(this::look);
+        start(this::discoverNamespaces);
     }
 
     /**
-     * Begins to follow, or goes on.
+     * Starts or resumes following.
      *
-     * @param address of the server, or any node of a cluster; a token may be in it
-     * @param token the one to send if there is none in the address; null for none
-     * @param authorities a file with certificates to trust; null for those of Java
+     * @param address the server or any cluster node; may include a token
+     * @param token used if the address has none; may be null
+     * @param authorities a file of additional trusted certificates; null for the JDK's only
      * @param store the directory of the copy's store
-     * @param recopy whether to copy all keys again, even from another source or another history of it
+     * @param recopy whether to copy all keys again, even from a different source or history
      */
     public static Follower start(
             String address, @Nullable String token, @Nullable Path authorities, Path store, boolean recopy)
             throws IOException {
-        Address place = Address.of(address, "http", PORT, "http://127.0.0.1:7379");
+        ServerUrl place = ServerUrl.of(address, "http", PORT, "http://127.0.0.1:7379");
         ServerClient client = new ServerClient(
                 place,
                 place.password() == null ? RedisImportCommand.secret(token) : place.password(),
-                Trust.with(authorities));
-        LocalStore copy = LocalStore.open(store, Durability.SYNC, Map.of());
+                TrustedCertificates.with(authorities));
+        StandaloneService copy = StandaloneService.open(store, Durability.SYNC, Map.of());
         try {
             return new Follower(new SourceServer(client), copy, recopy);
         } catch (RuntimeException e) {
@@ -121,19 +121,19 @@ public final class Follower implements AutoCloseable {
         void run() throws IOException;
     }
 
-    /** Takes a step after the other until this is closed; what fails is tried again. */
+    /** Repeats a step until closed, retrying transient failures with backoff. */
     private void repeat(Step step) {
-        int pause = SHORTEST_PAUSE_MILLIS;
+        int pause = MIN_BACKOFF_MILLIS;
         while (ended.getCount() > 0) {
             try {
                 step.run();
                 trouble = null;
-                pause = SHORTEST_PAUSE_MILLIS;
+                pause = MIN_BACKOFF_MILLIS;
             } catch (IOException | ServiceException e) {
                 check.connectionLost();
                 trouble = e instanceof IOException io ? ServerClient.reason(io) : e.getMessage();
                 boolean unused = await(pause);
-                pause = Math.min(2 * pause, LONGEST_PAUSE_MILLIS);
+                pause = Math.min(2 * pause, MAX_BACKOFF_MILLIS);
             } catch (RuntimeException e) {
                 failure = e;
                 ended.countDown();
@@ -141,11 +141,11 @@ public final class Follower implements AutoCloseable {
         }
     }
 
-    private void look() {
+    private void discoverNamespaces() {
         repeat(() -> {
             long now = System.currentTimeMillis();
             source.namespaces().forEach(this::follow);
-            looked = now;
+            lastDiscoveryMillis = now;
             boolean unused = await(WAIT_MILLIS);
         });
     }
@@ -157,14 +157,15 @@ public final class Follower implements AutoCloseable {
     }
 
     private NamespaceCopy add(Namespace namespace) {
-        NamespaceCopy one = new NamespaceCopy(source, check, copy, namespace, NamespaceCopy.USUAL);
+        NamespaceCopy one = new NamespaceCopy(source, check, copy, namespace, NamespaceCopy.DEFAULT_TUNING);
         namespaces.put(namespace, one);
         return one;
     }
 
     private void run(Namespace namespace, NamespaceCopy one) {
         start(() -> repeat(() -> {
-            check.verifyOnce(namespace); // this namespace's own cursor may be older than the fork of two histories
+            check.verifyOnce(
+                    namespace); // this namespace's own cursor may predate the point where two histories diverged
             one.step(WAIT_MILLIS);
         }));
     }
@@ -173,22 +174,22 @@ public final class Follower implements AutoCloseable {
         try {
             return ended.await(millis, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
-            return true; // nobody has a reason to
+            return true; // these threads are never interrupted
         }
     }
 
     /**
-     * {@return how the copy is}
+     * {@return the state of the copy}
      *
-     * @throws RuntimeException if it is followed no more, for a reason that does not pass by itself
+     * @throws RuntimeException if following has stopped on a permanent failure
      */
-    public Figures figures() {
+    public Status status() {
         RuntimeException reason = failure;
         if (reason != null) {
             throw reason;
         }
-        long oldest = looked == 0 && !namespaces.isEmpty() ? Long.MAX_VALUE : looked;
-        boolean complete = looked != 0;
+        long oldest = lastDiscoveryMillis == 0 && !namespaces.isEmpty() ? Long.MAX_VALUE : lastDiscoveryMillis;
+        boolean complete = lastDiscoveryMillis != 0;
         long copied = 0;
         for (NamespaceCopy one : namespaces.values()) {
             oldest = Math.min(oldest, one.complete());
@@ -197,10 +198,10 @@ public final class Follower implements AutoCloseable {
         }
         long now = System.currentTimeMillis();
         long lag = oldest == 0 ? -1 : Math.max(0, now - oldest);
-        return new Figures(lag, complete, namespaces.size(), copied, trouble);
+        return new Status(lag, complete, namespaces.size(), copied, trouble);
     }
 
-    /** Ends, and closes the copy. */
+    /** Stops following and closes the copy. */
     @Override
     public void close() {
         ended.countDown();

@@ -7,27 +7,27 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The fields of one hash as they come. Of one that is too long for a key no more are kept. */
+/** Collects the fields of one hash. Once the hash is too large to store, its fields are discarded. */
 final class HashFields {
 
-    /** The expiry of a field that stays. */
+    /** The expiry of a field that does not expire. */
     static final long NEVER = 0;
 
-    /** Twice what a key may have: while Redis scans a hash, fields may come more than once. */
-    private static final long MOST_BYTES = 2L * Value.CHUNK_LENGTH;
+    /** Twice the limit for a hash, because {@code HSCAN} may return a field more than once. */
+    private static final long MAX_BYTES = 2L * Value.CHUNK_LENGTH;
 
     private final long now;
     private final List<Field> fields = new ArrayList<>();
     private long bytes;
     private boolean expiring;
 
-    /** Begins without fields; those that have expired by now, in milliseconds since 1970, are passed over. */
+    /** Creates an empty collection that ignores fields expired at {@code now}, in epoch milliseconds. */
     HashFields(long now) {
         this.now = now;
     }
 
-    /** Whether a name or value of this length is still of use; to be asked before it is read. */
-    boolean takes(long length) {
+    /** Accounts for a name or value before it is read. Returns false if it should be skipped. */
+    boolean accepts(long length) {
         bytes += length + 1;
         if (isTooLong()) {
             fields.clear();
@@ -35,20 +35,20 @@ final class HashFields {
         return !isTooLong();
     }
 
-    /** {@return about how many bytes have come} */
+    /** {@return the approximate number of bytes seen} */
     long bytes() {
         return bytes;
     }
 
     boolean isTooLong() {
-        return bytes > MOST_BYTES;
+        return bytes > MAX_BYTES;
     }
 
     /**
      * Adds a field.
      *
-     * @param name null, as the value, if it is of no use
-     * @param expiry in milliseconds since 1970, or {@link #NEVER}
+     * @param name null if it was skipped; the same applies to the value
+     * @param expiry in epoch milliseconds, or {@link #NEVER}
      */
     void add(byte @Nullable [] name, byte @Nullable [] value, long expiry) {
         if (name != null && value != null && (expiry == NEVER || expiry > now)) {
@@ -61,7 +61,7 @@ final class HashFields {
         return fields.stream().map(Field::name).toList();
     }
 
-    /** Notes that some of them expire by themselves. */
+    /** Records that some fields have their own expiry. */
     void expire() {
         expiring = true;
     }
@@ -70,9 +70,9 @@ final class HashFields {
         return fields.isEmpty();
     }
 
-    /** {@return why Stave cannot have it, as {@link Sink#leftOut} takes that; null if it can} */
+    /** {@return why the hash cannot be imported, phrased for {@link ImportSink#skipped}, or null if it can} */
     @Nullable
-    String obstacle() {
+    String skipReason() {
         if (isTooLong() || hash().isTooLong()) {
             return "of type hash with more than 1 MiB";
         }

@@ -8,12 +8,12 @@ import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Value;
@@ -34,46 +34,46 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The copy of a namespace. It lists all keys, and then follows what has changed since. How far it has come is a record
- * of the copy, written together with what it covers: so it goes on from there after a kill. For one thread, but for the
- * figures.
+ * Replicates one namespace: it lists all keys, then applies the changes made since. Its position is a record in the
+ * copy, written atomically with the data it covers, so it resumes after a crash. Not thread-safe, except for the
+ * statistics.
  */
 final class NamespaceCopy {
 
-    /** So much that has come is written and noted, even if a part of a batch is still to come. */
-    private static final long MOST_BYTES = 16L << 20;
+    /** Pending data beyond this size is written with its position, even in the middle of a source batch. */
+    private static final long MAX_PENDING_BYTES = 16L << 20;
 
-    /** What a key takes beside its bytes and value. */
+    /** Memory cost of an entry, excluding key and value. */
     private static final int OVERHEAD = 200;
 
-    /** How often the place is noted while nothing changes. */
-    private static final int NOTED_MILLIS = 60_000;
+    /** How often the position is saved while nothing changes. */
+    private static final int IDLE_SAVE_INTERVAL_MILLIS = 60_000;
 
-    private static final int PAGE = 1_000;
+    private static final int PAGE_KEYS = 1_000;
 
-    /** While something is ahead of the changes, they are asked for at least so often. */
+    /** The poll interval while copied values are ahead of the change feed. */
     private static final int SHORT_WAIT_MILLIS = 100;
 
     /**
-     * How to go about it.
+     * Tuning parameters.
      *
-     * @param page how many keys are asked for together
-     * @param patienceMillis how long to wait for the rest of a batch, which may never be there while a key of a cluster
-     *     is written all the time; and for the changes to come as far as the list has
+     * @param page keys per request
+     * @param patienceMillis how long to wait for the rest of a source batch, which may never complete while a cluster
+     *     key is written continuously, and for the change feed to catch up with the listing
      */
-    record Manner(int page, long patienceMillis) {}
+    record Tuning(int page, long patienceMillis) {}
 
-    static final Manner USUAL = new Manner(PAGE, 1_000);
+    static final Tuning DEFAULT_TUNING = new Tuning(PAGE_KEYS, 1_000);
 
     /**
-     * How far the copy has come.
+     * The position of the copy.
      *
-     * @param complete when it had all that the source had, in milliseconds since 1970; 0 for never
-     * @param changes behind which changes are to come
-     * @param page where the list goes on; null when it has ended
-     * @param last the last key of the list that is copied; null if there is none
+     * @param complete when it last matched the source, in epoch milliseconds; 0 for never
+     * @param changes the change cursor
+     * @param page the listing cursor; null once the listing has ended
+     * @param last the last listed key that was copied, or null
      */
-    private record Place(
+    private record CopyPosition(
             long complete, String changes, @Nullable String page, byte @Nullable [] last) {
 
         byte[] encode() {
@@ -87,9 +87,9 @@ final class NamespaceCopy {
             return text.getBytes(StandardCharsets.US_ASCII);
         }
 
-        static Place decode(byte[] record) {
+        static CopyPosition decode(byte[] record) {
             String[] parts = new String(record, StandardCharsets.US_ASCII).split(" ", -1);
-            return new Place(
+            return new CopyPosition(
                     Long.parseLong(parts[0]),
                     parts[1],
                     parts.length > 2 ? parts[2] : null,
@@ -101,78 +101,78 @@ final class NamespaceCopy {
     private final SourceCheck check;
     private final KeyValueService copy;
     private final Namespace namespace;
-    private final Manner manner;
-    private final Key record;
+    private final Tuning tuning;
+    private final NamespacedKey record;
 
-    /** What is noted in the copy; null before the first page, and when the list has to begin anew. */
-    private @Nullable Place place;
+    /** The stored position; null before the first page and when the listing must restart. */
+    private @Nullable CopyPosition place;
 
-    /** Behind which changes are to come, those that have gathered included. */
+    /** The change cursor, including pending changes. */
     private String cursor = "";
 
-    private final Map<Key, Command> gathered = new LinkedHashMap<>();
+    private final Map<NamespacedKey, Command> gathered = new LinkedHashMap<>();
     private long gatheredBytes;
 
     /**
-     * Keys of which there is something newer than the changes so far, up to which version. Until that comes as a change
-     * too, a part of its batch may be missing. None will come if the key has expired.
+     * Keys whose copied value is newer than the change feed, with that version. Until the matching change arrives, part
+     * of its batch may be missing. No change arrives for a key that has expired.
      */
-    private final Map<Key, Long> ahead = new HashMap<>();
+    private final Map<NamespacedKey, Long> ahead = new HashMap<>();
 
     private long aheadSince;
 
-    /** Versions of long values that are there already, should their page have to be asked for again. */
-    private final Map<Key, Long> uploaded = new HashMap<>();
+    /** Versions of large values already copied, in case their page must be fetched again. */
+    private final Map<NamespacedKey, Long> uploaded = new HashMap<>();
 
-    /** When something was written last, in milliseconds since 1970. */
+    /** Time of the last write, in epoch milliseconds. */
     private long written;
 
     /** Whether the last response came from a node that may lack acknowledged changes. */
     private boolean lagging;
 
-    /** Whether the user has asked for a new copy, whatever the source holds, and it has not begun yet. */
+    /** Whether the user has requested a new copy, whatever the source holds, and it has not started yet. */
     private boolean forced;
 
     private volatile long complete;
     private volatile boolean isComplete;
     private final AtomicLong copied = new AtomicLong();
 
-    NamespaceCopy(SourceServer source, SourceCheck check, KeyValueService copy, Namespace namespace, Manner manner) {
+    NamespaceCopy(SourceServer source, SourceCheck check, KeyValueService copy, Namespace namespace, Tuning manner) {
         this.source = source;
         this.check = check;
         this.copy = copy;
         this.namespace = namespace;
-        this.manner = manner;
-        this.record = Key.ofServers("copied/" + namespace.name());
+        this.tuning = manner;
+        this.record = NamespacedKey.clusterRecord("copied/" + namespace.name());
         Value found = join(copy.get(record, Consistency.QUORUM));
         if (found != null) {
-            Place known = Place.decode(found.bytes());
+            CopyPosition known = CopyPosition.decode(found.bytes());
             place = known;
             cursor = known.changes;
             complete = known.complete;
         }
     }
 
-    /** Requires the source to continue the history that is stored. Call before the first step of any namespace. */
+    /** Requires the source to continue the stored history. Call before the first step of any namespace. */
     void resume() {
         if (place != null) {
             check.remember(cursor);
         }
     }
 
-    /** Lists all keys again, from whichever source answers. Call instead of {@link #resume}. */
+    /** Lists all keys again, from whichever source responds. Call instead of {@link #resume}. */
     void recopy() {
         place = null;
         complete = 0;
         forced = true;
     }
 
-    /** {@return when it had all that the source had, in milliseconds since 1970; 0 for never} */
+    /** {@return when the copy last matched the source, in epoch milliseconds, or 0 for never} */
     long complete() {
         return complete;
     }
 
-    /** {@return whether it has come to the present since it was opened} */
+    /** {@return whether the copy has caught up since it was opened} */
     boolean isComplete() {
         return isComplete;
     }
@@ -183,63 +183,63 @@ final class NamespaceCopy {
     }
 
     /**
-     * Asks the source once, and copies what it says.
+     * Fetches one page from the source and applies it.
      *
-     * @param waitMillis for how long the source may wait until something changes
-     * @throws IOException if the source does not answer; calling this again goes on where it was
-     * @throws ServiceException if the copy cannot be written now; likewise
+     * @param waitMillis the long-poll timeout
+     * @throws IOException if the source does not respond; the next call resumes
+     * @throws ServiceException if the copy cannot be written now; the next call resumes
      * @throws CommandException if the source is not the one that the copy was made from
      */
     void step(long waitMillis) throws IOException {
-        Place from = place;
+        CopyPosition from = place;
         if (from == null || from.page != null) {
             list(from);
         } else {
-            // Without a wait the answer has all that there is, and comes at once.
-            boolean isLate = System.currentTimeMillis() - aheadSince >= manner.patienceMillis;
+            // Without a wait, the source responds immediately with everything it has.
+            boolean isLate = System.currentTimeMillis() - aheadSince >= tuning.patienceMillis;
             long most = ahead.isEmpty() ? isComplete ? waitMillis : 0 : isLate ? 0 : SHORT_WAIT_MILLIS;
             most = lagging ? Math.max(most, SHORT_WAIT_MILLIS) : most;
             follow(from, Math.min(waitMillis, most));
         }
     }
 
-    private void list(@Nullable Place from) throws IOException {
-        Page page = source.list(namespace, from == null ? null : from.page, manner.page);
-        int few = few(page.entries());
+    private void list(@Nullable CopyPosition from) throws IOException {
+        Page page = source.list(namespace, from == null ? null : from.page, tuning.page);
+        int few = keysWithinLimit(page.entries());
         if (few < page.entries().size()) {
             page = source.list(namespace, from == null ? null : from.page, few);
         }
         String changes = from == null ? String.valueOf(page.changes()) : from.changes;
         byte[] last = from == null ? null : from.last;
-        check.verify(namespace); // a page does not say which server it is from
+        check.verify(namespace); // a page does not identify its server
         if (from == null && page.entries().isEmpty() && !forced) {
             requireSource();
         }
         check.remember(changes);
-        Set<Key> there = new HashSet<>();
+        Set<NamespacedKey> there = new HashSet<>();
         for (Entry entry : page.entries()) {
-            Key key = Key.of(namespace, entry.key());
+            NamespacedKey key = NamespacedKey.of(namespace, entry.key());
             there.add(key);
             long unused = take(key, entry);
             last = entry.key();
         }
         if (page.cursor() == null || !there.isEmpty()) {
-            deleteOthers(from == null ? null : from.last, page.cursor() == null ? null : last, there);
+            deleteMissing(from == null ? null : from.last, page.cursor() == null ? null : last, there);
         }
-        write(new Place(complete, changes, page.cursor(), page.cursor() == null ? null : last));
+        write(new CopyPosition(complete, changes, page.cursor(), page.cursor() == null ? null : last));
         cursor = changes;
         forced = false;
-        if (page.cursor() == null) { // it may have a part of a batch that comes as a change a moment later
+        if (page.cursor() == null) { // the listing may include part of a batch whose changes arrive shortly after
             ahead.put(record, Long.MAX_VALUE);
             aheadSince = System.currentTimeMillis();
         }
     }
 
-    /** {@return how many keys to copy before the place is noted: long values should not have to come twice} */
-    private static int few(List<Entry> entries) {
+    /** {@return how many keys to copy before saving the position, so that few large values are ever fetched twice} */
+    private static int keysWithinLimit(List<Entry> entries) {
         long bytes = 0;
         int count = 0;
-        while (count < entries.size() && bytes <= MOST_BYTES) {
+        while (count < entries.size() && bytes <= MAX_PENDING_BYTES) {
             bytes += Math.max(0, entries.get(count++).length());
         }
         return count;
@@ -258,20 +258,21 @@ final class NamespaceCopy {
         }
     }
 
-    /** Deletes what the copy has between two keys and the source has not; null for the first and the last. */
-    private void deleteOthers(byte @Nullable [] after, byte @Nullable [] until, Set<Key> there) {
+    /** Deletes the keys in a range that the copy has but the source lacks. A null bound is open. */
+    private void deleteMissing(byte @Nullable [] after, byte @Nullable [] until, Set<NamespacedKey> there) {
         byte[] from = after;
         do {
-            KeyValueService.Page own = join(copy.list(namespace, new byte[0], from, PAGE, false, Consistency.QUORUM));
+            KeyValueService.Page own =
+                    join(copy.list(namespace, new byte[0], from, PAGE_KEYS, false, Consistency.QUORUM));
             for (Item item : own.items()) {
-                Key key = Key.of(namespace, item.key());
+                NamespacedKey key = NamespacedKey.of(namespace, item.key());
                 if (until != null && Arrays.compareUnsigned(item.key(), until) > 0) {
                     return;
                 }
                 if (!there.contains(key)) {
                     gather(key, new Delete(key));
                 }
-                if (gatheredBytes > MOST_BYTES) {
+                if (gatheredBytes > MAX_PENDING_BYTES) {
                     write(null);
                 }
             }
@@ -279,21 +280,21 @@ final class NamespaceCopy {
         } while (from != null);
     }
 
-    private void follow(Place from, long waitMillis) throws IOException {
+    private void follow(CopyPosition from, long waitMillis) throws IOException {
         long asked = System.currentTimeMillis();
-        Page page = source.changes(namespace, cursor, manner.page, waitMillis);
+        Page page = source.changes(namespace, cursor, tuning.page, waitMillis);
         if (page == null) {
             if (!isEmpty()) {
                 check.verify(namespace, cursor);
             }
-            place = null; // changes are lost, and all keys are to be listed again
+            place = null; // changes were lost, so list all keys again
             isComplete = false;
             forget();
             ahead.clear();
             return;
         }
         for (Entry change : page.entries()) {
-            Key key = Key.of(namespace, change.key());
+            NamespacedKey key = NamespacedKey.of(namespace, change.key());
             Long newer = ahead.get(key);
             if (newer != null && newer <= change.version()) {
                 ahead.remove(key);
@@ -314,33 +315,33 @@ final class NamespaceCopy {
         lagging = page.lagging();
         long now = System.currentTimeMillis();
         boolean isWhole = !page.more() && ahead.isEmpty();
-        boolean isLate = !page.more() && !ahead.isEmpty() && asked - aheadSince >= manner.patienceMillis;
-        // An answer without changes is as old as the wait was long, at the most.
+        boolean isLate = !page.more() && !ahead.isEmpty() && asked - aheadSince >= tuning.patienceMillis;
+        // An empty response shows that nothing changed until the wait ended.
         long reached = page.entries().isEmpty() ? Math.min(now, asked + waitMillis) : asked;
         if (lagging && (isWhole || isLate)) {
-            // Keep the changes of the shards that do answer, but the copy is no more recent than it was.
+            // Keep the changes from the shards that responded, but do not advance the copy's freshness.
             if (gatheredBytes > 0) {
-                write(new Place(complete, cursor, null, null));
+                write(new CopyPosition(complete, cursor, null, null));
             }
             ahead.clear();
         } else if (isWhole || isLate) {
-            if (gatheredBytes > 0 || from.complete == 0 || now - written >= NOTED_MILLIS) {
-                write(new Place(reached, cursor, null, null));
+            if (gatheredBytes > 0 || from.complete == 0 || now - written >= IDLE_SAVE_INTERVAL_MILLIS) {
+                write(new CopyPosition(reached, cursor, null, null));
             }
             ahead.clear();
             complete = reached;
             isComplete = true;
-        } else if (gatheredBytes > MOST_BYTES) {
-            write(new Place(complete, cursor, null, null));
+        } else if (gatheredBytes > MAX_PENDING_BYTES) {
+            write(new CopyPosition(complete, cursor, null, null));
         }
     }
 
     /**
-     * Brings a value, which may have to be asked for.
+     * Copies a value, fetching it if the entry does not include it.
      *
-     * @return its version; one more than that of the change if the key was deleted or replaced meanwhile
+     * @return its version, or the change's version plus one if the key has since been deleted or overwritten
      */
-    private long take(Key key, Entry entry) throws IOException {
+    private long take(NamespacedKey key, Entry entry) throws IOException {
         Entry found = entry;
         if (entry.length() > Value.CHUNK_LENGTH) {
             if (upload(key, entry)) {
@@ -351,7 +352,7 @@ final class NamespaceCopy {
             found = source.get(namespace, entry.key());
         }
         if (found == null || found.bytes() == null) {
-            if (entry.expiry() != Value.NEVER) { // no change says that it has expired
+            if (entry.expiry() != Value.NEVER) { // expiry produces no change event
                 gather(key, new Delete(key));
             }
             boolean isExpired = entry.expiry() != Value.NEVER && entry.expiry() <= System.currentTimeMillis();
@@ -371,8 +372,8 @@ final class NamespaceCopy {
         return found.valueVersion();
     }
 
-    /** Brings a long value. No batch has one, so it need not wait for other changes. */
-    private boolean upload(Key key, Entry entry) throws IOException {
+    /** Copies a large value. These are never part of a batch, so it need not wait for other changes. */
+    private boolean upload(NamespacedKey key, Entry entry) throws IOException {
         if (!Long.valueOf(entry.version()).equals(uploaded.get(key))) {
             try (Upload upload = copy.upload(key, Consistency.QUORUM)) {
                 if (!source.read(namespace, entry, piece -> join(upload.add(piece)))) {
@@ -388,7 +389,7 @@ final class NamespaceCopy {
         return true;
     }
 
-    private void gather(Key key, Command command) {
+    private void gather(NamespacedKey key, Command command) {
         gathered.put(key, command);
         gatheredBytes += OVERHEAD + command.bytes();
     }
@@ -399,8 +400,8 @@ final class NamespaceCopy {
         uploaded.clear();
     }
 
-    /** Writes what has gathered, and where that has led if it has, at one point in time. */
-    private void write(@Nullable Place reached) {
+    /** Atomically writes the pending changes and, if given, the new position. */
+    private void write(@Nullable CopyPosition reached) {
         List<Command> commands = new ArrayList<>(gathered.values());
         if (reached != null) {
             commands.add(new Put(record, reached.encode()));

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads the strings that Redis packs into one while they are few and short: as a zipmap up to version 2.4, as a ziplist
- * up to 6.2, as a listpack since. Numbers are packed as such, with their lowest byte first.
+ * Decodes Redis's compact encodings of small collections: zipmap (up to Redis 2.4), ziplist (up to 6.2) and listpack.
+ * Integers in them are stored in little-endian binary.
  */
 final class PackedStrings {
 
@@ -24,9 +24,9 @@ final class PackedStrings {
     }
 
     /**
-     * {@return the strings of a zipmap: names and values in turn}
+     * {@return the strings of a zipmap, alternating names and values}
      *
-     * @throws RuntimeException if it is damaged, as from all of these
+     * @throws RuntimeException if the input is corrupt, as do the other decoders
      */
     static List<byte[]> ofZipmap(byte[] packed) {
         PackedStrings map = new PackedStrings(packed);
@@ -62,7 +62,7 @@ final class PackedStrings {
                         case 0xfe -> list.number(1);
                         default -> {
                             if (head < 0xf1 || head > 0xfd) {
-                                throw new IllegalArgumentException("no entry begins with " + head);
+                                throw new IllegalArgumentException("invalid entry header " + head);
                             }
                             list.add((head & 0x0f) - 1);
                         }
@@ -85,7 +85,7 @@ final class PackedStrings {
                 list.text(head & 0x3f);
             } else if (head < 0xe0) {
                 int number = (head & 0x1f) << Byte.SIZE | list.next();
-                list.add(number << 19 >> 19); // 13 bits, the first for the sign
+                list.add(number << 19 >> 19); // sign-extend 13 bits
             } else if (head < 0xf0) {
                 list.text((head & 0x0f) << Byte.SIZE | list.next());
             } else {
@@ -95,17 +95,17 @@ final class PackedStrings {
                     case 0xf2 -> list.number(INT_24);
                     case 0xf3 -> list.number(Integer.BYTES);
                     case 0xf4 -> list.number(Long.BYTES);
-                    default -> throw new IllegalArgumentException("no entry begins with " + head);
+                    default -> throw new IllegalArgumentException("invalid entry header " + head);
                 }
             }
-            list.skip(lengthOfLength(list.in.position() - start));
+            list.skip(backlenSize(list.in.position() - start));
             start = list.in.position();
         }
         return list.strings;
     }
 
-    /** How many bytes the length of an entry takes that follows it, for those who read from the end. */
-    private static int lengthOfLength(int length) {
+    /** The size of the trailing length that lets a listpack be traversed backwards. */
+    private static int backlenSize(int length) {
         return length <= 127 ? 1 : length < 16_383 ? 2 : length < 2_097_151 ? 3 : length < 268_435_455 ? 4 : 5;
     }
 
@@ -119,7 +119,7 @@ final class PackedStrings {
 
     private void text(int length) {
         if (length < 0 || length > in.remaining()) {
-            throw new IllegalArgumentException("a string is longer than what it is in");
+            throw new IllegalArgumentException("a string extends past the end of its container");
         }
         byte[] text = new byte[length];
         in.get(text);

@@ -17,13 +17,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
-/** What lies in the directory of a Redis: dumps, which can be imported, and append-only files, which cannot. */
+/**
+ * Recognizes the files in a Redis data directory: dumps, which can be imported, and append-only files, which cannot.
+ */
 final class RedisFile {
 
-    /** What to do about an append-only file. */
+    /** The advice given for an append-only file. */
     static final String REMEDY = "import from the running server, or from a dump that SAVE has written";
 
-    /** As Redis names them; there may be more behind that, as in {@code dump.rdb.gz}. */
+    /** Redis's file names, optionally with a further extension as in {@code dump.rdb.gz}. */
     private static final Pattern NAME = Pattern.compile("(?i).*\\.(rdb|aof|manifest)(\\..*)?|appendonlydir");
 
     private static final Pattern COMMAND = Pattern.compile("(?s)(#TS:.*|\\*\\d+\\r.*)");
@@ -32,8 +34,8 @@ final class RedisFile {
 
     private RedisFile() {}
 
-    /** Whether somebody who names this file, and nothing else, means one of Redis. */
-    static boolean isMeant(String name) {
+    /** Whether the name or the content identifies this as a Redis file. */
+    static boolean matches(String name) {
         try {
             Path file = Path.of(name);
             if (file.getFileName() != null
@@ -43,7 +45,7 @@ final class RedisFile {
             String beginning = Files.isRegularFile(file) ? beginning(file) : "";
             return isDump(beginning) || COMMAND.matcher(beginning).matches();
         } catch (IOException | InvalidPathException e) {
-            return false; // whoever opens it says why
+            return false; // the error is reported when the file is opened
         }
     }
 
@@ -52,14 +54,14 @@ final class RedisFile {
     }
 
     private static String beginning(Path file) throws IOException {
-        try (InputStream in = unpacked(Files.newInputStream(file))) {
+        try (InputStream in = decompress(Files.newInputStream(file))) {
             return new String(in.readNBytes(MAGIC), StandardCharsets.ISO_8859_1);
         }
     }
 
-    /** Unpacks what gzip has packed. */
-    @SuppressWarnings("resource") // closed with the one that is returned
-    static InputStream unpacked(InputStream in) throws IOException {
+    /** Decompresses the stream if it is gzipped. */
+    @SuppressWarnings("resource") // closed with the returned stream
+    static InputStream decompress(InputStream in) throws IOException {
         BufferedInputStream buffered = new BufferedInputStream(in, 1 << 16);
         buffered.mark(1);
         boolean packed = buffered.read() == GZIP;
@@ -67,24 +69,25 @@ final class RedisFile {
         return packed ? new GZIPInputStream(buffered, 1 << 16) : buffered;
     }
 
-    /** Fails with what to do if a file is not there, may not be read, or is no dump. */
+    /** Throws with advice if the file is missing, unreadable or not a dump. */
     static void check(Path file) {
         if (Files.isDirectory(file)) {
             throw new CommandException(
-                    ExitCode.FAILED, file + " is a directory: name the dump in it, which Redis calls dump.rdb");
+                    ExitCode.FAILED, file + " is a directory: specify the dump in it, which Redis calls dump.rdb");
         }
         try {
             if (COMMAND.matcher(beginning(file)).matches()) {
                 throw new CommandException(
-                        ExitCode.FAILED, file + " is an append-only file, which has commands and no dump: " + REMEDY);
+                        ExitCode.FAILED,
+                        file + " is an append-only file, which holds commands rather than a dump: " + REMEDY);
             }
         } catch (NoSuchFileException e) {
             throw new CommandException(
-                    ExitCode.FAILED, "there is no file " + file + Suggestion.of(name(file), beside(file)));
+                    ExitCode.FAILED, "there is no file " + file + Suggestion.of(name(file), siblingFiles(file)));
         } catch (AccessDeniedException e) {
             throw new CommandException(
                     ExitCode.FAILED,
-                    "this user may not read " + file + ": have it copied, or import from the running server, with "
+                    "this user may not read " + file + ": use a readable copy, or import from the running server, with "
                             + "redis://localhost");
         } catch (IOException e) {
             throw CommandException.of(ExitCode.FAILED, e);
@@ -95,7 +98,7 @@ final class RedisFile {
         return String.valueOf(file.getFileName());
     }
 
-    private static List<String> beside(Path file) {
+    private static List<String> siblingFiles(Path file) {
         try (Stream<Path> files = Files.list(file.toAbsolutePath().getParent())) {
             return files.map(RedisFile::name)
                     .filter(name -> NAME.matcher(name).matches())

@@ -2,7 +2,7 @@ package io.stave.server.migrate;
 
 import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.Units;
@@ -20,20 +20,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code stave import}, if it is to bring over what Redis holds. */
+/** The variant of {@code stave import} that imports from Redis. */
 @Command(
         name = "import",
-        header = "Bring what Redis holds into a running server.",
+        header = "Import Redis data into a running server.",
         description = {
             "",
-            "Takes the strings and hashes of a dump (an RDB file, also with gzip) or of a running Redis, Valkey or"
-                    + " KeyDB, with their expiry. Database 0 goes to the namespace 'default', database 3 to '3', as with SELECT. What the"
-                    + " server has under other keys stays.",
+            "Imports strings and hashes, with their expiry, from a dump (an RDB file, optionally gzipped) or a running Redis, Valkey or KeyDB. Database 0 goes to the namespace 'default' and database 3 to '3', as with SELECT. Other keys on the server are kept.",
             "",
-            "Keys of other types are left out and named, and the command then exits with 1. It may be run again at any"
-                    + " time, and then overwrites.",
+            "Keys of other types are skipped and reported, and the command then exits with 1. Running it again is safe and overwrites the imported keys.",
             "",
-            "Passwords and tokens may stand in the addresses, where other users of this machine can see them, or in"
+            "Passwords and tokens can be given in the URLs, where other users of this machine can see them, or in"
                     + " the variables REDISCLI_AUTH and STAVE_TOKEN.",
             ""
         },
@@ -47,20 +44,21 @@ import picocli.CommandLine.Parameters;
         })
 public final class RedisImportCommand implements Callable<Integer> {
 
-    private static final String STANDARD = "-";
+    private static final String STDIN = "-";
     private static final List<String> OPTIONS = List.of("--to", "--ca", "--delete");
     private static final int REDIS_PORT = 6379;
     private static final int STAVE_PORT = 7379;
 
     private final Terminal terminal;
 
-    /** Why what was imported is not all; empty if it is. */
+    /** Why the import is incomplete; empty if it is complete. */
     private String missing = "";
 
     @Parameters(
             paramLabel = "SOURCE",
-            description = "A dump, '-' for one from standard input, or redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE];"
-                    + " rediss:// with TLS. Without a database: all.")
+            description =
+                    "A dump, '-' to read one from standard input, or redis://[USER:PASSWORD@]HOST[:PORT][/DATABASE];"
+                            + " rediss:// with TLS. Default: all databases.")
     private String source = "";
 
     @Option(
@@ -72,13 +70,10 @@ public final class RedisImportCommand implements Callable<Integer> {
 
     @Option(
             names = "--delete",
-            description = "Then delete keys of the same databases that the running Redis does not have.")
+            description = "Afterwards, delete keys in the imported databases that the running Redis does not have.")
     private boolean delete;
 
-    @Option(
-            names = "--ca",
-            paramLabel = "FILE",
-            description = "Certificates in PEM to trust, beside those that Java trusts.")
+    @Option(names = "--ca", paramLabel = "FILE", description = "PEM certificates to trust in addition to the JDK's.")
     private @Nullable Path authorities;
 
     @Option(
@@ -87,34 +82,33 @@ public final class RedisImportCommand implements Callable<Integer> {
             description = "Show this help.")
     private boolean help;
 
-    /** Writes to a terminal. */
     public RedisImportCommand(Terminal terminal) {
         this.terminal = terminal;
     }
 
     /**
-     * Whether {@code import} is asked for something of Redis: with an address, an option that is only here, or nothing
-     * but a file of Redis, also if that is not there or may not be read. All else is for the command that puts entries
-     * into a store.
+     * Whether an {@code import} command line refers to Redis: it has a URL, an option specific to this command, or a
+     * Redis file as its only argument, even a missing or unreadable one. Anything else goes to the command that imports
+     * entries into a store.
      *
-     * @param arguments the command line, from the name of the command on
+     * @param arguments the command line, starting with the command name
      */
-    public static boolean isMeant(String... arguments) {
+    public static boolean matches(String... arguments) {
         List<String> sources = new ArrayList<>();
         for (int i = 1; i < arguments.length; i++) {
             String option = arguments[i].split("=", 2)[0];
             if (OPTIONS.contains(option)) {
                 return true;
             }
-            if (arguments[i].equals(STANDARD) || !arguments[i].startsWith("-")) {
+            if (arguments[i].equals(STDIN) || !arguments[i].startsWith("-")) {
                 sources.add(arguments[i]);
             }
         }
         return sources.stream().anyMatch(RedisImportCommand::isRedis)
-                || sources.size() == 1 && (sources.get(0).equals(STANDARD) || RedisFile.isMeant(sources.get(0)));
+                || sources.size() == 1 && (sources.get(0).equals(STDIN) || RedisFile.matches(sources.get(0)));
     }
 
-    /** Whether it is an address, right or wrong; as the name of a file its password would come into messages. */
+    /** Whether the source is a URL, valid or not. Treating it as a file name would leak its password into messages. */
     private static boolean isRedis(String source) {
         return source.matches("(?s)rediss?:.*|[a-zA-Z][a-zA-Z0-9+.-]*://.*");
     }
@@ -122,18 +116,18 @@ public final class RedisImportCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (delete && !isRedis(source)) {
-            throw new CommandException(ExitCode.USAGE, "--delete takes a running Redis, and no dump");
+            throw new CommandException(ExitCode.USAGE, "--delete requires a running Redis, not a dump");
         }
-        if (!isRedis(source) && !source.equals(STANDARD)) {
+        if (!isRedis(source) && !source.equals(STDIN)) {
             RedisFile.check(Path.of(source));
         }
-        SSLSocketFactory tls = Trust.with(authorities);
-        Address address = Address.of(to, "http", STAVE_PORT, "http://127.0.0.1:7379");
+        SSLSocketFactory tls = TrustedCertificates.with(authorities);
+        ServerUrl address = ServerUrl.of(to, "http", STAVE_PORT, "http://127.0.0.1:7379");
         String token = address.password() == null ? secret(System.getenv("STAVE_TOKEN")) : address.password();
         ServerClient server = new ServerClient(address, token, tls);
         server.check();
         try (BatchSink transfer = new BatchSink(server);
-                Progress progress = new Progress(terminal)) {
+                ProgressReporter progress = new ProgressReporter(terminal)) {
             progress.step("importing " + (isRedis(source) ? "from Redis" : source));
             try {
                 if (isRedis(source)) {
@@ -156,28 +150,28 @@ public final class RedisImportCommand implements Callable<Integer> {
         }
     }
 
-    /** A variable without the end of the line that it was read from, as in a file of settings; null if it is empty. */
+    /** Strips trailing line breaks from a variable, as left by an environment file. Returns null if it is empty. */
     static @Nullable String secret(@Nullable String variable) {
         String line = variable == null ? "" : variable.replaceAll("[\\r\\n]+$", "");
         return line.isEmpty() ? null : line;
     }
 
-    private void readRedis(BatchSink transfer, Progress progress, SSLSocketFactory tls, ServerClient server)
+    private void readRedis(BatchSink transfer, ProgressReporter progress, SSLSocketFactory tls, ServerClient server)
             throws IOException {
-        Address address = Address.of(source, "redis", REDIS_PORT, "redis://user:password@localhost:6379/0");
+        ServerUrl address = ServerUrl.of(source, "redis", REDIS_PORT, "redis://user:password@localhost:6379/0");
         if (!address.path().matches("\\d{0,9}")) {
-            throw new CommandException(ExitCode.USAGE, "a database is a number, not '" + address.path() + "'");
+            throw new CommandException(ExitCode.USAGE, "the database must be a number, not '" + address.path() + "'");
         }
         String password = address.password() == null ? secret(System.getenv("REDISCLI_AUTH")) : address.password();
-        try (RedisConnection connection = RedisConnection.open(address, password, tls)) {
+        try (RedisSourceConnection connection = RedisSourceConnection.open(address, password, tls)) {
             Long database = address.path().isEmpty() ? null : Long.valueOf(address.path());
             RedisSource redis = new RedisSource(connection, database, transfer);
             if (redis.isPartOfCluster()) {
                 missing =
-                        "\nthis Redis is one of a cluster, and has a part of the keys: import from each of its masters";
+                        "\nthis Redis is a cluster node and holds only some of the keys: import from each of its masters";
                 if (delete) {
                     throw new CommandException(
-                            ExitCode.USAGE, "--delete would delete what the other servers of the cluster have");
+                            ExitCode.USAGE, "--delete would delete the keys held by the cluster's other nodes");
                 }
             }
             redis.read(progress);
@@ -207,26 +201,26 @@ public final class RedisImportCommand implements Callable<Integer> {
         } while (cursor != null);
     }
 
-    private void readDump(BatchSink transfer, Progress progress) throws IOException {
-        boolean standard = source.equals(STANDARD);
+    private void readDump(BatchSink transfer, ProgressReporter progress) throws IOException {
+        boolean standard = source.equals(STDIN);
         Path file = standard ? null : Path.of(source);
         long size = file == null ? 0 : Files.size(file);
-        try (InputStream in = RedisFile.unpacked(file == null ? Terminal.in() : Files.newInputStream(file))) {
-            DumpInput input = new DumpInput(in, in instanceof GZIPInputStream ? 0 : size);
-            Dump dump = new Dump(input, transfer);
+        try (InputStream in = RedisFile.decompress(file == null ? Terminal.in() : Files.newInputStream(file))) {
+            RdbInput input = new RdbInput(in, in instanceof GZIPInputStream ? 0 : size);
+            RdbReader dump = new RdbReader(input, transfer);
             dump.read(() -> progress.at(input.position(), size));
             if (dump.commands() > 0) {
                 missing = "\n" + Units.counted(dump.commands(), "later write")
-                        + " of this append-only file, behind its dump, " + (dump.commands() == 1 ? "is" : "are")
+                        + " of this append-only file, after its dump, " + (dump.commands() == 1 ? "is" : "are")
                         + " missing: " + RedisFile.REMEDY;
-            } else if (dump.isBaseOfFiles()) {
-                missing = "\nthis is the first of several append-only files, and what the others have is missing: "
+            } else if (dump.isAofBase()) {
+                missing = "\nthis is the first of several append-only files, and the writes in the others are missing: "
                         + RedisFile.REMEDY;
             }
         }
     }
 
-    /** Says how far it came, for all that goes before stays. */
+    /** Builds the error. It reports the progress, because keys imported so far remain. */
     private CommandException failure(BatchSink transfer, Exception cause) {
         if (cause instanceof CommandException mistake && mistake.exitCode() == ExitCode.USAGE) {
             return mistake;
@@ -234,9 +228,9 @@ public final class RedisImportCommand implements Callable<Integer> {
         String reason = cause instanceof IOException io ? ServerClient.reason(io) : String.valueOf(cause.getMessage());
         int code = cause instanceof CommandException failed
                 ? failed.exitCode()
-                : cause instanceof DumpException ? ExitCode.CORRUPTION : ExitCode.FAILED;
+                : cause instanceof RdbException ? ExitCode.CORRUPTION : ExitCode.FAILED;
         try {
-            if (cause instanceof DumpException) {
+            if (cause instanceof RdbException) {
                 transfer.finish();
             } else {
                 transfer.await();

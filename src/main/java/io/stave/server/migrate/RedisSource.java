@@ -1,10 +1,10 @@
 package io.stave.server.migrate;
 
-import static io.stave.server.migrate.RedisConnection.accepted;
-import static io.stave.server.migrate.RedisConnection.bytes;
+import static io.stave.server.migrate.RedisSourceConnection.bytes;
+import static io.stave.server.migrate.RedisSourceConnection.requireSuccess;
 
-import io.stave.cli.terminal.Progress;
-import io.stave.server.migrate.RedisConnection.Refusal;
+import io.stave.cli.terminal.ProgressReporter;
+import io.stave.server.migrate.RedisSourceConnection.ErrorReply;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a running Redis with {@code SCAN}, {@code GET} and {@code HSCAN}, which every service allows. What is written
- * meanwhile may be seen or not.
+ * Reads a running Redis with {@code SCAN}, {@code GET} and {@code HSCAN}, which managed services also allow. Concurrent
+ * writes may or may not be seen.
  */
 final class RedisSource {
 
@@ -29,36 +29,36 @@ final class RedisSource {
 
     private static final int PROBES = 1_000;
 
-    /** Redis has 16 unless it is told otherwise; other servers may have one for each number. */
-    private static final int MOST_DATABASES = 1_000;
+    /** Redis has 16 by default, but other servers may accept any database number. */
+    private static final int MAX_DATABASES = 1_000;
 
-    /** How much is asked for at a time: Redis holds its answers in memory. */
-    private static final long MOST_BYTES = 1 << 20;
+    /** Limits the data requested per pipeline, because Redis buffers its replies in memory. */
+    private static final long MAX_PIPELINE_BYTES = 1 << 20;
 
-    private final RedisConnection redis;
-    private final Sink sink;
+    private final RedisSourceConnection redis;
+    private final ImportSink sink;
     private final Map<Long, Long> databases = new TreeMap<>();
     private final boolean part;
-    /** How many hashes are asked for together, by how long the last ones were. */
-    private int hashesTogether = FIRST_HASHES;
+    /** Hashes per pipeline, adapted to the size of the previous ones. */
+    private int hashBatchSize = INITIAL_HASH_BATCH;
 
-    /** Whether this server may have fields that expire. */
+    /** Whether this server may support per-field expiry. */
     private boolean fieldsMayExpire = true;
 
     private long selected;
     private long seen;
 
-    private static final int FIRST_HASHES = 16;
-    private static final int MOST_HASHES = 500;
+    private static final int INITIAL_HASH_BATCH = 16;
+    private static final int MAX_HASH_BATCH = 500;
 
-    /** A hash of which the first fields have come. */
-    private record Begun(
+    /** A hash whose first page of fields has been read. */
+    private record PartialHash(
             byte[] key,
             long expiry,
             HashFields fields,
             @Nullable String cursor) {}
 
-    /** Some keys, and how to ask for more. */
+    /** One page of keys and the cursor of the next. */
     private record Page(byte[] cursor, List<byte[]> keys) {
         boolean isLast() {
             return cursor.length == 1 && cursor[0] == '0';
@@ -66,11 +66,11 @@ final class RedisSource {
     }
 
     /**
-     * Asks which databases there are. A user who may not ask for that can read the keys all the same.
+     * Discovers the databases. This also works for a user who may not run {@code INFO}.
      *
-     * @param database the only one to read; null for all
+     * @param database the only database to read, or null for all
      */
-    RedisSource(RedisConnection redis, @Nullable Long database, Sink sink) throws IOException {
+    RedisSource(RedisSourceConnection redis, @Nullable Long database, ImportSink sink) throws IOException {
         this.redis = redis;
         this.sink = sink;
         redis.send(bytes("INFO"));
@@ -91,30 +91,30 @@ final class RedisSource {
         part = (info.isEmpty() || info.contains("redis_mode:cluster")) && isPart();
     }
 
-    /** Chooses each until there is none of that number, or the user may choose none. */
+    /** Selects each database in turn until one does not exist or is denied. */
     private void findDatabases() throws IOException {
         databases.put(0L, 0L);
-        for (long next = 1; next < MOST_DATABASES && !(select(next) instanceof Refusal); next++) {
+        for (long next = 1; next < MAX_DATABASES && !(select(next) instanceof ErrorReply); next++) {
             databases.put(next, 0L);
         }
     }
 
-    /** Whether others have keys of the same data: then some keys of a thousand are theirs. */
+    /** Detects a sharded cluster by probing a thousand keys for a {@code MOVED} reply. */
     private boolean isPart() throws IOException {
-        redis.send(bytes("READONLY")); // so that a replica answers too
+        redis.send(bytes("READONLY")); // so that a replica serves reads too
         for (int i = 0; i < PROBES; i++) {
             redis.send(bytes("STRLEN"), bytes("stave-" + i));
         }
         Object unused = redis.reply();
         boolean moved = false;
         for (int i = 0; i < PROBES; i++) {
-            moved |= redis.reply() instanceof Refusal refusal
+            moved |= redis.reply() instanceof ErrorReply refusal
                     && refusal.message().startsWith("MOVED");
         }
         return moved;
     }
 
-    /** Whether this is one of several servers that hold a part of the keys each. */
+    /** Whether this server holds only part of a cluster's keys. */
     boolean isPartOfCluster() {
         return part;
     }
@@ -125,10 +125,10 @@ final class RedisSource {
     }
 
     /** Reads all databases. */
-    void read(Progress progress) throws IOException {
+    void read(ProgressReporter progress) throws IOException {
         long keys = databases.values().stream().mapToLong(Long::longValue).sum();
         for (long database : databases.keySet()) {
-            Object unused = accepted(select(database));
+            Object unused = requireSuccess(select(database));
             scan(new byte[] {'0'});
             Page page = page();
             while (page != null) {
@@ -140,14 +140,14 @@ final class RedisSource {
         }
     }
 
-    /** Chooses a database, if it is not the one that is chosen: some services know 0 alone, and no such command. */
+    /** Selects a database unless it is already selected. Some services have only database 0 and no {@code SELECT}. */
     private @Nullable Object select(long database) throws IOException {
         if (database == selected) {
             return null;
         }
         redis.send(bytes("SELECT"), bytes(Long.toString(database)));
         Object reply = redis.reply();
-        if (!(reply instanceof Refusal)) {
+        if (!(reply instanceof ErrorReply)) {
             selected = database;
         }
         return reply;
@@ -158,7 +158,7 @@ final class RedisSource {
     }
 
     private Page page() throws IOException {
-        List<?> reply = (List<?>) Objects.requireNonNull(accepted(redis.reply()));
+        List<?> reply = (List<?>) Objects.requireNonNull(requireSuccess(redis.reply()));
         List<byte[]> keys = new ArrayList<>();
         for (Object key : (List<?>) reply.get(1)) {
             keys.add((byte[]) key);
@@ -166,7 +166,9 @@ final class RedisSource {
         return new Page((byte[]) reply.get(0), keys);
     }
 
-    /** Reads the keys of a page; returns the next one, which is asked for with the lengths to save time. */
+    /**
+     * Reads the keys of a page. Returns the next page, which is pipelined with the length queries to save a round trip.
+     */
     private @Nullable Page read(long database, Page page) throws IOException {
         for (byte[] key : page.keys) {
             redis.send(bytes("STRLEN"), key);
@@ -179,11 +181,11 @@ final class RedisSource {
         List<byte[]> others = new ArrayList<>();
         for (byte[] key : page.keys) {
             Object reply = redis.reply();
-            if (reply instanceof Refusal refusal && refusal.message().startsWith("WRONGTYPE")) {
+            if (reply instanceof ErrorReply refusal && refusal.message().startsWith("WRONGTYPE")) {
                 others.add(key);
             } else {
                 strings.add(key);
-                lengths.add((Long) accepted(reply));
+                lengths.add((Long) requireSuccess(reply));
             }
         }
         Page next = page.isLast() ? null : page();
@@ -191,7 +193,7 @@ final class RedisSource {
         long bytes = 0;
         for (int i = 0; i < strings.size(); i++) {
             bytes += lengths.get(i);
-            if (bytes > MOST_BYTES && i > from) {
+            if (bytes > MAX_PIPELINE_BYTES && i > from) {
                 strings(database, strings.subList(from, i));
                 from = i;
                 bytes = lengths.get(i);
@@ -208,13 +210,13 @@ final class RedisSource {
             redis.send(bytes("GET"), key);
         }
         for (byte[] key : keys) {
-            long life = (Long) Objects.requireNonNull(accepted(redis.reply()));
-            // Without a value it was deleted meanwhile, or has expired.
+            long life = (Long) Objects.requireNonNull(requireSuccess(redis.reply()));
+            // No value means that the key has since been deleted or has expired.
             boolean unused = redis.value((length, value) -> {
-                if (key.length > Sink.LONGEST_KEY) {
-                    sink.leftOut(Sink.TOO_LONG, database, Arrays.copyOf(key, Sink.EXAMPLE));
+                if (key.length > ImportSink.MAX_KEY_LENGTH) {
+                    sink.skipped(ImportSink.TOO_LONG, database, Arrays.copyOf(key, ImportSink.SAMPLE_LENGTH));
                 } else {
-                    long expiry = life < 0 ? Sink.NEVER : System.currentTimeMillis() + life;
+                    long expiry = life < 0 ? ImportSink.NEVER : System.currentTimeMillis() + life;
                     sink.string(database, key, expiry, length, value);
                 }
             });
@@ -223,31 +225,31 @@ final class RedisSource {
 
     private void hashes(long database, List<byte[]> keys) throws IOException {
         for (int from = 0; from < keys.size(); ) {
-            List<byte[]> together = keys.subList(from, Math.min(keys.size(), from + hashesTogether));
+            List<byte[]> together = keys.subList(from, Math.min(keys.size(), from + hashBatchSize));
             from += together.size();
             for (byte[] key : together) {
                 redis.send(bytes("PTTL"), key);
                 redis.send(bytes("HSCAN"), key, bytes("0"), bytes("COUNT"), FIRST_FIELDS);
             }
-            List<Begun> begun = new ArrayList<>();
+            List<PartialHash> begun = new ArrayList<>();
             long length = 1;
             for (byte[] key : together) {
-                long life = (Long) Objects.requireNonNull(accepted(redis.reply()));
+                long life = (Long) Objects.requireNonNull(requireSuccess(redis.reply()));
                 HashFields fields = new HashFields(System.currentTimeMillis());
                 String cursor = redis.fields(fields);
-                long expiry = life < 0 ? Sink.NEVER : System.currentTimeMillis() + life;
-                begun.add(new Begun(key, expiry, fields, cursor));
+                long expiry = life < 0 ? ImportSink.NEVER : System.currentTimeMillis() + life;
+                begun.add(new PartialHash(key, expiry, fields, cursor));
                 length += fields.bytes();
             }
-            hashesTogether = (int) Math.max(1, Math.min(MOST_HASHES, together.size() * MOST_BYTES / length));
-            for (Begun hash : begun) {
+            hashBatchSize = (int) Math.max(1, Math.min(MAX_HASH_BATCH, together.size() * MAX_PIPELINE_BYTES / length));
+            for (PartialHash hash : begun) {
                 finish(database, hash);
             }
         }
     }
 
-    /** Reads the other fields of a hash, and hands it over. */
-    private void finish(long database, Begun hash) throws IOException {
+    /** Reads the remaining fields of a hash and passes it to the sink. */
+    private void finish(long database, PartialHash hash) throws IOException {
         HashFields fields = hash.fields;
         String cursor = hash.cursor;
         while (cursor != null && !cursor.equals("0") && !fields.isTooLong()) {
@@ -255,19 +257,19 @@ final class RedisSource {
             cursor = redis.fields(fields);
         }
         if (cursor == null || fields.isEmpty() && !fields.isTooLong()) {
-            return; // It was deleted meanwhile, or has expired.
+            return; // It has since been deleted or has expired.
         }
         if (fieldsMayExpire && !fields.isTooLong()) {
             lookForExpiries(hash.key, fields);
         }
-        if (hash.key.length > Sink.LONGEST_KEY) {
-            sink.leftOut(Sink.TOO_LONG, database, Arrays.copyOf(hash.key, Sink.EXAMPLE));
+        if (hash.key.length > ImportSink.MAX_KEY_LENGTH) {
+            sink.skipped(ImportSink.TOO_LONG, database, Arrays.copyOf(hash.key, ImportSink.SAMPLE_LENGTH));
         } else {
             sink.hash(database, hash.key, hash.expiry, fields);
         }
     }
 
-    /** Asks when fields expire, which Redis has known from 7.4 on, and Valkey from 9. */
+    /** Checks for per-field expiry, supported since Redis 7.4 and Valkey 9. */
     private void lookForExpiries(byte[] key, HashFields fields) throws IOException {
         List<byte[]> names = fields.names();
         List<byte[]> words =
@@ -279,21 +281,21 @@ final class RedisSource {
                 fields.expire();
             }
         } else {
-            fieldsMayExpire = false; // there is no such command, or no right to it
+            fieldsMayExpire = false; // the command is unknown or denied
         }
     }
 
-    /** {@return those of some keys that are neither strings nor hashes here; none if there is no such database} */
+    /** {@return the given keys that are neither strings nor hashes in Redis} Empty if the database does not exist. */
     List<byte[]> missing(long database, List<byte[]> keys) throws IOException {
         List<byte[]> missing = new ArrayList<>();
-        if (select(database) instanceof Refusal) {
+        if (select(database) instanceof ErrorReply) {
             return missing;
         }
         for (byte[] key : keys) {
             redis.send(bytes("TYPE"), key);
         }
         for (byte[] key : keys) {
-            if (!List.of("string", "hash").contains(String.valueOf(accepted(redis.reply())))) {
+            if (!List.of("string", "hash").contains(String.valueOf(requireSuccess(redis.reply())))) {
                 missing.add(key);
             }
         }
@@ -306,11 +308,11 @@ final class RedisSource {
         }
         List<byte[]> hashes = new ArrayList<>();
         for (byte[] key : keys) {
-            Object type = accepted(redis.reply());
+            Object type = requireSuccess(redis.reply());
             if ("hash".equals(type)) {
                 hashes.add(key);
             } else if (!"none".equals(type)) {
-                sink.leftOut("of type " + type, database, key);
+                sink.skipped("of type " + type, database, key);
             }
         }
         hashes(database, hashes);

@@ -24,60 +24,60 @@ import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Speaks to a Stave server over HTTP, alone or in a cluster, whose nodes all take writes. */
+/** An HTTP client for a standalone Stave server or any cluster node, since every node accepts writes. */
 final class ServerClient {
 
-    private static final int CONNECT_MILLIS = 10_000;
-    private static final int ANSWER_MILLIS = 120_000;
+    private static final int CONNECT_TIMEOUT_MILLIS = 10_000;
+    private static final int READ_TIMEOUT_MILLIS = 120_000;
 
-    /** How long a server may refuse what it is asked, or not answer: a cluster may be looking for a leader. */
-    private static final long PATIENCE_NANOS = 60_000_000_000L;
+    /** How long to retry failed requests, since a cluster may be electing a leader. */
+    private static final long RETRY_TIMEOUT_NANOS = 60_000_000_000L;
 
-    private static final int PAUSE_MILLIS = 200;
+    private static final int RETRY_DELAY_MILLIS = 200;
 
-    /** What a header can hold. Whatever else somebody gives must not come into a message. */
+    /** The characters valid in a header. An invalid token must not end up in an error message. */
     private static final Pattern TOKEN = Pattern.compile("[!-~]+");
 
-    private final Address address;
+    private final ServerUrl address;
     private final @Nullable String token;
     private final SSLSocketFactory tls;
 
-    ServerClient(Address address, @Nullable String token, SSLSocketFactory tls) {
+    ServerClient(ServerUrl address, @Nullable String token, SSLSocketFactory tls) {
         if (token != null && !TOKEN.matcher(token).matches()) {
             throw new CommandException(
-                    ExitCode.USAGE, "the token has characters that are in no token: copy it once more, as a whole");
+                    ExitCode.USAGE, "the token contains invalid characters: copy the whole token again");
         }
         this.address = address;
         this.token = token;
         this.tls = tls;
     }
 
-    /** Fails if there is no server, or none that answers. */
+    /** Throws if no server responds. */
     void check() {
         try {
-            byte[] unused = ask("GET", "/api/v1/namespaces", InputStream.nullInputStream(), 0, 0);
+            byte[] unused = request("GET", "/api/v1/namespaces", InputStream.nullInputStream(), 0, 0);
         } catch (IOException e) {
-            IOException cause = e instanceof ConnectException ? e : unanswered(e);
+            IOException cause = e instanceof ConnectException ? e : unreachable(e);
             throw new CommandException(
                     ExitCode.FAILED,
-                    cause.getMessage() + ": start one with 'stave serve', or say with --to where it is");
+                    cause.getMessage() + ": start one with 'stave serve', or give its address with --to");
         }
     }
 
-    /** Carries out operations, each by itself. Asked again if need be, for it makes no difference how often. */
+    /** Executes a non-atomic batch. It is idempotent, so it is retried as needed. */
     void batch(long database, byte[] operations) throws IOException {
-        byte[] unused = ask(
+        byte[] unused = request(
                 "POST",
                 "/api/v1/batch?atomic=false&namespace=" + namespace(database),
                 new ByteArrayInputStream(operations),
                 operations.length,
-                PATIENCE_NANOS);
+                RETRY_TIMEOUT_NANOS);
     }
 
     /** Puts one value, of any length. */
     void put(long database, byte[] key, @Nullable String type, @Nullable String ttl, long length, InputStream value)
             throws IOException {
-        byte[] unused = ask(
+        byte[] unused = request(
                 "PUT",
                 "/kv/?namespace=" + namespace(database) + "&key64="
                         + Base64.getUrlEncoder().withoutPadding().encodeToString(key)
@@ -85,13 +85,13 @@ final class ServerClient {
                         + (ttl == null ? "" : "&ttl=" + ttl),
                 value,
                 length,
-                PATIENCE_NANOS);
+                RETRY_TIMEOUT_NANOS);
     }
 
-    /** Some keys in the order of their bytes, and what to ask for more with; null if these are the last. */
+    /** One page of keys in byte order, with the cursor of the next page, or null on the last. */
     record Keys(List<byte[]> keys, @Nullable String cursor) {}
 
-    /** {@return the keys of a database behind a cursor, or the first ones if that is null} */
+    /** {@return the page of a database's keys after a cursor, or the first page for null} */
     Keys keys(long database, @Nullable String cursor) throws IOException {
         String path = "/api/v1/keys?namespace=" + namespace(database) + (cursor == null ? "" : "&cursor=" + cursor);
         List<byte[]> keys = new ArrayList<>();
@@ -113,7 +113,7 @@ final class ServerClient {
         return new Keys(keys, next);
     }
 
-    /** {@return the databases that have keys: the namespaces that {@code SELECT} chooses with a number} */
+    /** {@return the non-empty databases, that is, the namespaces that {@code SELECT} maps to numbers} */
     List<Long> databases() throws IOException {
         List<Long> databases = new ArrayList<>();
         try (JsonParser json = Json.FACTORY.createParser(get("/api/v1/namespaces"))) {
@@ -134,16 +134,17 @@ final class ServerClient {
     }
 
     private byte[] get(String path) throws IOException {
-        return ask("GET", path, new ByteArrayInputStream(new byte[0]), 0, PATIENCE_NANOS);
+        return request("GET", path, new ByteArrayInputStream(new byte[0]), 0, RETRY_TIMEOUT_NANOS);
     }
 
-    /** {@return the namespace that {@code SELECT} chooses with this number} */
+    /** {@return the namespace that {@code SELECT} maps to this number} */
     static String namespace(long database) {
         return database == 0 ? "default" : Long.toUnsignedString(database);
     }
 
-    /** Sends a request until it succeeds or time is up; a body that cannot be read again is sent once. */
-    private byte[] ask(String method, String path, InputStream body, long length, long patience) throws IOException {
+    /** Retries a request until it succeeds or times out. A body that cannot be rewound is sent only once. */
+    private byte[] request(String method, String path, InputStream body, long length, long patience)
+            throws IOException {
         long began = System.nanoTime();
         while (true) {
             boolean last = System.nanoTime() - began >= patience || !body.markSupported();
@@ -161,16 +162,16 @@ final class ServerClient {
                 }
                 int status = connection.getResponseCode();
                 try (InputStream in = status < 400 ? connection.getInputStream() : connection.getErrorStream()) {
-                    // To its end, so that the connection is used again.
+                    // Drain the response so that the connection can be reused.
                     byte[] answer = in == null ? new byte[0] : in.readAllBytes();
                     if (status == 200) {
                         return answer;
                     }
                     if (last || status != 409 && status != 429 && status != 503) {
-                        throw refusal(status, answer);
+                        throw errorFor(status, answer);
                     }
                 }
-            } catch (DumpException e) {
+            } catch (RdbException e) {
                 throw e;
             } catch (IOException e) {
                 if (last) {
@@ -182,15 +183,15 @@ final class ServerClient {
         }
     }
 
-    /** {@return a request that is not sent yet} */
+    /** {@return an unsent request} */
     HttpURLConnection open(String method, String path) throws IOException {
         URL url = new URL(address.tls() ? "https" : "http", address.host(), address.port(), path);
         HttpURLConnection connection = (HttpURLConnection) url.openConnection();
         if (connection instanceof HttpsURLConnection secure) {
             secure.setSSLSocketFactory(tls);
         }
-        connection.setConnectTimeout(CONNECT_MILLIS);
-        connection.setReadTimeout(ANSWER_MILLIS);
+        connection.setConnectTimeout(CONNECT_TIMEOUT_MILLIS);
+        connection.setReadTimeout(READ_TIMEOUT_MILLIS);
         connection.setInstanceFollowRedirects(false);
         connection.setRequestMethod(method);
         if (token != null) {
@@ -199,24 +200,24 @@ final class ServerClient {
         return connection;
     }
 
-    /** Fails with the name of the server, for the import speaks to Redis too. */
+    /** Connects. The error names the server, because an import also talks to Redis. */
     void connect(HttpURLConnection connection) throws ConnectException {
         try {
             connection.connect();
         } catch (IOException e) {
-            throw unanswered(e);
+            throw unreachable(e);
         }
     }
 
-    private ConnectException unanswered(IOException why) {
+    private ConnectException unreachable(IOException why) {
         ConnectException failure =
-                new ConnectException("no Stave server answers at " + address + " (" + reason(why) + ")");
+                new ConnectException("cannot reach a Stave server at " + address + " (" + reason(why) + ")");
         Throwable unused = failure.initCause(why);
         return failure;
     }
 
-    /** {@return what an answer that is no success says} */
-    CommandException refusal(int status, byte[] answer) {
+    /** {@return the exception for an error response} */
+    CommandException errorFor(int status, byte[] answer) {
         String message = "";
         try (JsonParser json = Json.FACTORY.createParser(answer)) {
             while (json.nextToken() != null) {
@@ -225,34 +226,34 @@ final class ServerClient {
                 }
             }
         } catch (IOException e) {
-            // It is no answer of Stave.
+            // Not a Stave error response.
         }
         return new CommandException(
                 ExitCode.FAILED,
-                "the server at " + address + " refuses with " + status
-                        + (message == null || message.isEmpty() ? ", and may be no Stave server" : ": " + message)
-                        + (status == 401 ? "; put a token that may do this into the variable STAVE_TOKEN" : ""));
+                "the server at " + address + " rejected the request with " + status
+                        + (message == null || message.isEmpty() ? ", and may not be a Stave server" : ": " + message)
+                        + (status == 401 ? "; set STAVE_TOKEN to a token with the required permission" : ""));
     }
 
     private static void pause() {
         try {
-            Thread.sleep(PAUSE_MILLIS);
+            Thread.sleep(RETRY_DELAY_MILLIS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CommandException(ExitCode.FAILED, "interrupted");
         }
     }
 
-    /** What went wrong, without the name of a class if it says enough. */
+    /** Describes a failure, omitting the class name if there is a message. */
     static String reason(IOException e) {
         if (e instanceof UnknownHostException) {
             return "there is no such host";
         }
         if (e instanceof SSLHandshakeException && String.valueOf(e.getMessage()).contains("PKIX")) {
-            return "Java does not know its certificate; name that with --ca";
+            return "its certificate is not trusted; pass it with --ca";
         }
         if (e instanceof SSLException && String.valueOf(e.getMessage()).contains("unrecognized SSL message")) {
-            return "it has no TLS; without it an address begins with http://";
+            return "it does not use TLS; start the address with http://";
         }
         return e.getMessage() == null ? e.toString() : e.getMessage();
     }

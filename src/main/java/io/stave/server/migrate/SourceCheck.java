@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SourceCheck {
 
-    /** The end of every refusal. */
+    /** The advice appended to every rejection. */
     static final String OVERRIDE = "; the copy is kept. To make it equal to this server, which deletes the keys that"
             + " the server lacks, run once with --recopy";
 
@@ -29,7 +29,7 @@ final class SourceCheck {
         this.source = source;
     }
 
-    /** Notes a cursor that the copy has reached. */
+    /** Records a cursor that the copy has reached. */
     synchronized void remember(String cursor) {
         String known = newest;
         Relation relation = known == null ? Relation.REACHED : StoreCursors.relate(cursor, known);
@@ -38,7 +38,7 @@ final class SourceCheck {
         }
     }
 
-    /** Notes that a request has failed, after which another server may answer at the same address. */
+    /** Records a failed request, after which a different server may be at the same address. */
     void connectionLost() {
         verified = false;
     }

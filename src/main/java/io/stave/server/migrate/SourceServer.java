@@ -20,14 +20,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what a server has, or a cluster by any of its nodes. Each request is sent once: an {@link IOException} says
- * that it may succeed later, and a {@link io.stave.cli.common.CommandException} that it will not.
+ * Reads the followed server or cluster over HTTP. Requests are not retried: an {@link IOException} signals a transient
+ * failure, and a {@link io.stave.cli.common.CommandException} a permanent one.
  */
 final class SourceServer {
 
-    private static final int ANSWER_MILLIS = 30_000;
+    private static final int READ_TIMEOUT_MILLIS = 30_000;
     private static final int TOO_MANY_REQUESTS = 429;
-    private static final int LEAST_ERROR_OF_SERVER = 500;
+    private static final int MIN_SERVER_ERROR = 500;
 
     private final ServerClient server;
 
@@ -36,11 +36,11 @@ final class SourceServer {
     }
 
     /**
-     * What the server says of a key.
+     * A key as reported by the server.
      *
-     * @param valueVersion that of the value, which may be newer than a change
-     * @param bytes of the value, in the form of its type; null if they are not there
-     * @param length of a value that is too long for the answer; -1 if there is none
+     * @param valueVersion the version of the value, which may be newer than the change
+     * @param bytes the value in its type's encoding; null if not included
+     * @param length the length of a value too large to include; otherwise -1
      */
     record Entry(
             byte[] key,
@@ -54,11 +54,11 @@ final class SourceServer {
             long expiry) {}
 
     /**
-     * Some keys, or some changes.
+     * A page of keys or changes.
      *
-     * @param cursor where to go on; null behind the last key
-     * @param changes where the changes begin that are not in a list
-     * @param more whether there are other changes already
+     * @param cursor where to continue; null after the last key
+     * @param changes the change cursor for writes that the listing may miss
+     * @param more whether more changes are already available
      * @param lagging whether the node may lack changes that the cluster has acknowledged
      */
     record Page(
@@ -68,10 +68,10 @@ final class SourceServer {
             boolean more,
             boolean lagging) {}
 
-    /** {@return the namespaces that have keys, as far as the token allows to read them} */
+    /** {@return the non-empty namespaces that the token may read} */
     List<Namespace> namespaces() throws IOException {
         List<Namespace> found = new ArrayList<>();
-        try (JsonParser json = Json.FACTORY.createParser(answer("/api/v1/namespaces"))) {
+        try (JsonParser json = Json.FACTORY.createParser(fetch("/api/v1/namespaces"))) {
             boolean inside = false;
             for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
                 inside = token != JsonToken.END_ARRAY && (inside || token == JsonToken.START_ARRAY);
@@ -83,13 +83,13 @@ final class SourceServer {
         return found;
     }
 
-    /** {@return keys in order with their values: the first ones, or those behind a cursor} */
+    /** {@return the first page of keys and values, or the page after a cursor} */
     Page list(Namespace namespace, @Nullable String cursor, int limit) throws IOException {
-        return page(answer("/api/v1/keys?values=true&limit=" + limit + "&namespace=" + namespace
+        return page(fetch("/api/v1/keys?values=true&limit=" + limit + "&namespace=" + namespace
                 + (cursor == null ? "&changes=true" : "&cursor=" + cursor)));
     }
 
-    /** {@return what has changed behind a cursor, as soon as there is something; null if the cursor is rejected} */
+    /** {@return the changes after a cursor, as soon as there are any, or null if the cursor is rejected} */
     @Nullable
     Page changes(Namespace namespace, String after, int limit, long waitMillis) throws IOException {
         HttpURLConnection connection = send("/api/v1/changes?values=true&limit=" + limit + "&namespace=" + namespace
@@ -98,7 +98,7 @@ final class SourceServer {
             read(connection.getErrorStream());
             return null;
         }
-        return page(answer(connection));
+        return page(fetch(connection));
     }
 
     /** {@return whether the server can continue from a cursor} */
@@ -108,17 +108,17 @@ final class SourceServer {
             read(connection.getErrorStream());
             return false;
         }
-        byte[] unused = answer(connection);
+        byte[] unused = fetch(connection);
         return true;
     }
 
-    /** {@return a cursor for the present} */
+    /** {@return a cursor for the current state} */
     String currentCursor(Namespace namespace) throws IOException {
         return String.valueOf(
-                page(answer("/api/v1/changes?namespace=" + namespace)).cursor());
+                page(fetch("/api/v1/changes?namespace=" + namespace)).cursor());
     }
 
-    /** {@return a value of up to 1 MiB; null if there is none by now, or a longer one} */
+    /** {@return a value of up to 1 MiB, or null if it is now missing or larger} */
     @Nullable
     Entry get(Namespace namespace, byte[] key) throws IOException {
         HttpURLConnection connection = send("/api/v1/keys?namespace=" + namespace + "&key64=" + base64(key));
@@ -127,23 +127,23 @@ final class SourceServer {
             read(connection.getErrorStream());
             return null;
         }
-        try (JsonParser json = Json.FACTORY.createParser(answer(connection))) {
+        try (JsonParser json = Json.FACTORY.createParser(fetch(connection))) {
             JsonToken unused = json.nextToken();
             return entry(json);
         }
     }
 
-    /** Takes the pieces of a long value, all of {@link Value#CHUNK_LENGTH} but the last. */
-    interface Pieces {
+    /** Receives the chunks of a large value. All but the last have {@link Value#CHUNK_LENGTH} bytes. */
+    interface ChunkConsumer {
         void add(byte[] piece);
     }
 
     /**
-     * Reads a long value. If the connection is lost, goes on where it was.
+     * Downloads a large value, resuming if the connection drops.
      *
-     * @return false if the key does not have this value any more
+     * @return false if the key no longer has this value
      */
-    boolean read(Namespace namespace, Entry wanted, Pieces pieces) throws IOException {
+    boolean read(Namespace namespace, Entry wanted, ChunkConsumer pieces) throws IOException {
         byte[] piece = new byte[Value.CHUNK_LENGTH];
         int filled = 0;
         long position = 0;
@@ -152,7 +152,7 @@ final class SourceServer {
             try {
                 HttpURLConnection connection =
                         server.open("GET", "/kv/?namespace=" + namespace + "&key64=" + base64(wanted.key));
-                connection.setReadTimeout(ANSWER_MILLIS);
+                connection.setReadTimeout(READ_TIMEOUT_MILLIS);
                 connection.setRequestProperty("If-Match", "\"" + wanted.valueVersion + "\"");
                 connection.setRequestProperty("Range", "bytes=" + position + "-");
                 server.connect(connection);
@@ -163,7 +163,7 @@ final class SourceServer {
                 }
                 requireSuccess(connection);
                 if (status != HttpURLConnection.HTTP_PARTIAL) {
-                    throw new IOException("what answers does not know ranges, and may be no Stave server");
+                    throw new IOException("the server does not support ranges, and may not be a Stave server");
                 }
                 try (InputStream in = connection.getInputStream()) {
                     int count = in.read(piece, filled, piece.length - filled);
@@ -183,7 +183,7 @@ final class SourceServer {
                 }
             }
             if (position == before) {
-                throw new IOException("the server has ended its answer too early");
+                throw new IOException("the server's response was truncated");
             }
         }
         return true;
@@ -195,16 +195,16 @@ final class SourceServer {
 
     private HttpURLConnection send(String path) throws IOException {
         HttpURLConnection connection = server.open("GET", path);
-        connection.setReadTimeout(ANSWER_MILLIS);
+        connection.setReadTimeout(READ_TIMEOUT_MILLIS);
         server.connect(connection);
         return connection;
     }
 
-    private byte[] answer(String path) throws IOException {
-        return answer(send(path));
+    private byte[] fetch(String path) throws IOException {
+        return fetch(send(path));
     }
 
-    private byte[] answer(HttpURLConnection connection) throws IOException {
+    private byte[] fetch(HttpURLConnection connection) throws IOException {
         requireSuccess(connection);
         return read(connection.getInputStream());
     }
@@ -212,15 +212,15 @@ final class SourceServer {
     private void requireSuccess(HttpURLConnection connection) throws IOException {
         int status = connection.getResponseCode();
         if (status >= HttpURLConnection.HTTP_BAD_REQUEST) {
-            RuntimeException refusal = server.refusal(status, read(connection.getErrorStream()));
-            if (status >= LEAST_ERROR_OF_SERVER || status == TOO_MANY_REQUESTS) {
+            RuntimeException refusal = server.errorFor(status, read(connection.getErrorStream()));
+            if (status >= MIN_SERVER_ERROR || status == TOO_MANY_REQUESTS) {
                 throw new IOException(refusal.getMessage());
             }
             throw refusal;
         }
     }
 
-    /** To its end, so that the connection is used again. */
+    /** Drains the response so that the connection can be reused. */
     private static byte[] read(@Nullable InputStream answer) throws IOException {
         if (answer == null) {
             return new byte[0];
@@ -258,7 +258,7 @@ final class SourceServer {
         return new Page(entries, cursor, changes, more, lagging);
     }
 
-    /** Reads an object that has begun, to its end. */
+    /** Parses the rest of an open JSON object. */
     private static Entry entry(JsonParser json) throws IOException {
         byte[] key = {};
         long version = 0;
@@ -299,7 +299,7 @@ final class SourceServer {
                 fields == null ? Type.STRING : Type.HASH,
                 fields == null ? bytes : Hash.of(fields).bytes(),
                 length,
-                Representation.kept(contentType, contentEncoding),
+                Representation.encode(contentType, contentEncoding),
                 expiry);
     }
 

@@ -1,4 +1,4 @@
-/** Brings over what others hold: Redis, once, and another server, for as long as it is followed. */
+/** Data migration: a one-time import from Redis, and continuous replication from another Stave server. */
 @NullMarked
 package io.stave.server.migrate;
 

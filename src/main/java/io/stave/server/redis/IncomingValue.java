@@ -1,62 +1,62 @@
 package io.stave.server.redis;
 
-import io.stave.server.redis.resp.Parser;
+import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.server.redis.resp.Words;
+import io.stave.server.redis.resp.RespParser;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.util.AccessException;
 import io.stave.server.util.Grant.Right;
-import io.stave.server.util.Memory.Share;
+import io.stave.server.util.MemoryBudget.Share;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The long value that a client is sending, if any: it goes to the service while it comes. A word that no command wants
- * is passed over, and the command says what is wrong when its turn comes.
+ * Streams an oversized argument to the service as it arrives, if it is the value of a {@code SET}-like command. Any
+ * other oversized argument is discarded, and the command reports the error when it executes.
  */
-public final class IncomingValue implements Parser.LongWords {
+public final class IncomingValue implements RespParser.LargeArgumentSink {
 
-    private final Client client;
+    private final RedisSession client;
     private final Share share;
-    private final Runnable goOn;
-    private @Nullable LongWrite current;
+    private final Runnable resume;
+    private @Nullable ChunkedWrite current;
 
-    /** Why it is not taken; null if it is, or if its command takes no long value. */
-    private @Nullable RuntimeException refusal;
+    /** Why the value was rejected; null if it was accepted or the command takes no chunked value. */
+    private @Nullable RuntimeException rejection;
 
     /**
-     * Creates it.
+     * Creates the receiver.
      *
-     * @param goOn called on any thread when more can be taken than before
+     * @param goOn called on any thread when more data can be accepted
      */
-    public IncomingValue(Client client, Share share, Runnable goOn) {
+    public IncomingValue(RedisSession client, Share share, Runnable goOn) {
         this.client = client;
         this.share = share;
-        this.goOn = goOn;
+        this.resume = goOn;
     }
 
     @Override
-    public void begin(Words before, int length) {
-        drop();
-        if (before.count() != place(before) || client.queue() != null) {
+    public void begin(CommandArgs before, int length) {
+        discard();
+        if (before.count() != valueIndex(before) || client.queue() != null) {
             return;
         }
         try {
             client.check(Right.WRITE, client.namespace());
-            Key key = before.key(1, client.namespace());
-            current = LongWrite.begin(client.service().upload(key, client.consistency()), length, share, goOn);
-            refusal = current == null ? new ReplyException(Parser.NO_MEMORY) : null;
+            NamespacedKey key = before.key(1, client.namespace());
+            current = ChunkedWrite.begin(client.service().upload(key, client.consistency()), length, share, resume);
+            rejection = current == null ? new ReplyException(RespParser.NO_MEMORY) : null;
         } catch (AccessException | ServiceException e) {
-            refusal = e;
+            rejection = e;
         }
     }
 
-    /** Which word of a command is the value that may be long; 0 if none. */
-    private static int place(Words words) {
+    /** Returns the index of the argument that may be a chunked value, or 0 if there is none. */
+    private static int valueIndex(CommandArgs words) {
         if (words.is(0, "SET") || words.is(0, "SETNX")) {
             return 2;
         }
@@ -68,32 +68,32 @@ public final class IncomingValue implements Parser.LongWords {
         return current == null ? length : current.take(from, at, length);
     }
 
-    /** Whether nothing more is taken for now. */
+    /** Returns whether input must pause. */
     boolean isBusy() {
         return current != null && current.isBusy();
     }
 
-    /** Gives up what no command has put. */
-    void drop() {
-        refusal = null;
+    /** Aborts an upload that no command has committed. */
+    void discard() {
+        rejection = null;
         if (current != null) {
             current.close();
             current = null;
         }
     }
 
-    /** Sets the first word after the command's name to another word, of any length, as {@link Put} does. */
-    public void put(Words words, int index, long expiry, Condition condition, Reply<Outcome> answer) {
-        if (words.length(index) <= Words.LONGEST) {
-            Key key = client.key(words, 1);
-            client.change(new Put(key, words.bytes(index), null, expiry, condition, false), answer);
+    /** Executes a {@link Put} of the key in argument 1, with the value at {@code index}, which may be chunked. */
+    public void put(CommandArgs words, int index, long expiry, Condition condition, Reply<Outcome> answer) {
+        if (words.length(index) <= CommandArgs.MAX_BUFFERED_LENGTH) {
+            NamespacedKey key = client.key(words, 1);
+            client.execute(new Put(key, words.bytes(index), null, expiry, condition, false), answer);
         } else if (client.queue() != null) {
-            client.refuse("ERR a value in a transaction has at most " + Words.LONGEST + " bytes");
-        } else if (!client.waits()) {
-            Key unused = client.key(words, 1);
-            LongWrite write = current;
+            client.reject("ERR values in a transaction are limited to " + CommandArgs.MAX_BUFFERED_LENGTH + " bytes");
+        } else if (!client.deferUntilIdle()) {
+            NamespacedKey unused = client.key(words, 1);
+            ChunkedWrite write = current;
             if (write == null) {
-                throw refusal != null ? refusal : Words.tooLong();
+                throw rejection != null ? rejection : CommandArgs.tooLong();
             }
             current = null;
             client.await(write.commit(expiry, condition).whenComplete((outcome, failure) -> write.close()), answer);

@@ -1,41 +1,41 @@
 package io.stave.server.redis;
 
-import io.stave.server.redis.Verb.Group;
+import io.stave.server.redis.RedisCommand.Group;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
-/** The commands of a connection that have no reply yet, in their order. For its event loop. */
+/** The queue of a connection's unanswered commands, in command order. Confined to the event loop. */
 final class PendingReplies {
 
-    /** So many may be under way, and have so many bytes, before no more are read. */
-    private static final int MOST = 1_000;
+    /** Reading pauses once this many commands, or bytes, are in flight. */
+    private static final int MAX_PENDING = 1_000;
 
-    private static final long MOST_BYTES = 256 << 10;
+    private static final long MAX_PENDING_BYTES = 256 << 10;
 
-    private final ArrayDeque<Pending<?>> replies = new ArrayDeque<>();
+    private final ArrayDeque<PendingReply<?>> replies = new ArrayDeque<>();
     private long bytes;
 
-    /** How many they may have now. */
-    private long most = MOST_BYTES;
+    /** The current byte limit. */
+    private long byteLimit = MAX_PENDING_BYTES;
 
     private int writes;
     private int scripts;
 
-    /** The command whose reply the next command has to wait for. */
-    private @Nullable Pending<?> barrier;
+    /** If set, no further command executes until this one has replied. */
+    private @Nullable PendingReply<?> barrier;
 
-    /** Says how much memory there is for them, about. */
+    /** Adjusts the byte limit to the memory currently available. */
     void limit(long available) {
-        most = Math.min(MOST_BYTES, available);
+        byteLimit = Math.min(MAX_PENDING_BYTES, available);
     }
 
-    /** How many bytes they have, about. */
+    /** Returns the approximate size of the pending commands. */
     long bytes() {
         return bytes;
     }
 
-    void add(Pending<?> reply) {
+    void add(PendingReply<?> reply) {
         replies.add(reply);
         bytes += reply.bytes;
         writes += reply.isWrite ? 1 : 0;
@@ -46,21 +46,21 @@ final class PendingReplies {
         return replies.isEmpty();
     }
 
-    /** Whether something may be changed by them, so that a read must not pass. */
+    /** Returns whether any pending command may write, so that a read must not overtake it. */
     boolean hasWrites() {
         return writes > 0;
     }
 
-    /** Whether another command than those has to wait: for scripts, or for anything else. */
-    boolean holdsUp(Verb verb) {
+    /** Returns whether a command must wait: scripts and other commands are never in flight together. */
+    boolean blocks(RedisCommand verb) {
         return verb.isScript() ? scripts < replies.size() : scripts > 0;
     }
 
-    /** Whether a read is under way, which must not see what is written after it. */
+    /** Returns whether a read is in flight, which must not observe later writes. */
     boolean hasReads() {
-        for (Pending<?> reply : replies) {
+        for (PendingReply<?> reply : replies) {
             if (reply.isWrite) {
-                return false; // behind it reads go the same way as writes
+                return false; // reads after a write go through the write pipeline
             }
             if (!reply.done) {
                 return true;
@@ -69,11 +69,11 @@ final class PendingReplies {
         return false;
     }
 
-    /** The last one that may send messages when it takes effect; null if there is none. */
+    /** Returns the last pending command that may publish messages when it commits, or null. */
     @Nullable
-    Pending<?> publisher() {
-        for (Iterator<Pending<?>> latest = replies.descendingIterator(); latest.hasNext(); ) {
-            Pending<?> reply = latest.next();
+    PendingReply<?> publisher() {
+        for (Iterator<PendingReply<?>> latest = replies.descendingIterator(); latest.hasNext(); ) {
+            PendingReply<?> reply = latest.next();
             if (reply.verb.isScript() || reply.verb.group == Group.TRANSACTION) {
                 return reply;
             }
@@ -81,30 +81,30 @@ final class PendingReplies {
         return null;
     }
 
-    /** Whether the next command has to wait. */
+    /** Returns whether the next command must wait. */
     boolean isFull() {
-        return barrier != null || replies.size() >= MOST || bytes >= most;
+        return barrier != null || replies.size() >= MAX_PENDING || bytes >= byteLimit;
     }
 
-    /** Has the next command wait for the reply to the last one. */
-    void bar() {
+    /** Holds back further commands until the last one added has replied. */
+    void setBarrier() {
         barrier = replies.peekLast();
     }
 
-    /** Takes note that the result for one is known. */
-    void done(Pending<?> reply) {
+    /** Marks a command's result as available. */
+    void done(PendingReply<?> reply) {
         reply.done = true;
     }
 
-    /** Whether the next reply can be written. */
+    /** Returns whether the next reply can be written. */
     boolean isReady() {
-        Pending<?> first = replies.peek();
+        PendingReply<?> first = replies.peek();
         return first != null && first.done;
     }
 
-    /** Takes out the next one. */
-    Pending<?> remove() {
-        Pending<?> first = replies.remove();
+    /** Removes the oldest command. */
+    PendingReply<?> remove() {
+        PendingReply<?> first = replies.remove();
         bytes -= first.bytes;
         writes -= first.isWrite ? 1 : 0;
         scripts -= first.verb.isScript() ? 1 : 0;
@@ -114,7 +114,7 @@ final class PendingReplies {
         return first;
     }
 
-    /** Gives them all up. */
+    /** Discards all pending replies. */
     void close() {
         replies.clear();
     }

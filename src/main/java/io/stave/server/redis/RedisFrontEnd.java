@@ -5,8 +5,8 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
 import io.netty.channel.RecvByteBufAllocator;
 import io.stave.server.metrics.HotKeys;
-import io.stave.server.redis.resp.Output;
-import io.stave.server.util.Shared;
+import io.stave.server.redis.resp.RespOutput;
+import io.stave.server.util.ServerContext;
 import io.vertx.core.Vertx;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.net.NetSocketInternal;
@@ -20,26 +20,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Serves connections that speak the protocol of Redis. One for each event loop, which alone calls it. */
+/** Serves Redis protocol connections. Each event loop has its own instance, which only that loop calls. */
 public final class RedisFrontEnd {
 
-    private static final int CHECK_MILLIS = 1_000;
+    private static final int CHECK_INTERVAL_MILLIS = 1_000;
     private static final int INPUT_LENGTH = 128 << 10;
-    private static final int LEAST_READ = 64;
-    private static final int USUAL_READ = 2 << 10;
+    private static final int MIN_READ_SIZE = 64;
+    private static final int INITIAL_READ_SIZE = 2 << 10;
 
-    private final Shared shared;
-    private final Clients clients;
-    private final Verbs verbs;
-    private final HotKeys.Listener hotKeys;
+    private final ServerContext shared;
+    private final SessionRegistry clients;
+    private final RedisCommandTable verbs;
+    private final HotKeys.Sampler hotKeys;
     private final EventLoop eventLoop;
     private final Executor workers;
-    private final Set<Connection> connections = new HashSet<>();
+    private final Set<RedisConnection> connections = new HashSet<>();
 
-    // Of use to one connection at a time: what it reads and writes now.
-    private final Output output;
-    private final Rewrites rewrites;
-    private final Tally tally;
+    // Scratch state, used by whichever connection is currently running.
+    private final RespOutput output;
+    private final ValueLoadLimiter rewrites;
+    private final CommandCounter tally;
     private final byte[] input = new byte[INPUT_LENGTH];
 
     private final RecvByteBufAllocator reads;
@@ -47,18 +47,18 @@ public final class RedisFrontEnd {
     private boolean warned;
     private long lastWarning;
 
-    /** The last answer of the service that was not looked at yet; each names the one before. */
-    private final AtomicReference<@Nullable Arrival> arrived = new AtomicReference<>();
+    /** The top of a lock-free stack of completions that the event loop has yet to process. */
+    private final AtomicReference<@Nullable LoopCompletion> arrived = new AtomicReference<>();
 
-    /** Creates it for the event loop that calls this. */
-    public RedisFrontEnd(Vertx vertx, Shared shared, Verbs verbs) {
+    /** Creates the front end for the calling event loop. */
+    public RedisFrontEnd(Vertx vertx, ServerContext shared, RedisCommandTable verbs) {
         this.shared = shared;
-        this.output = new Output(shared.memory());
-        this.rewrites = new Rewrites(shared.memory());
+        this.output = new RespOutput(shared.memory());
+        this.rewrites = new ValueLoadLimiter(shared.memory());
         int most = shared.memory().buffer();
-        this.reads = new AdaptiveRecvByteBufAllocator(LEAST_READ, Math.min(USUAL_READ, most), most);
-        this.clients = Clients.of(vertx);
-        this.tally = new Tally(clients.traffic);
+        this.reads = new AdaptiveRecvByteBufAllocator(MIN_READ_SIZE, Math.min(INITIAL_READ_SIZE, most), most);
+        this.clients = SessionRegistry.of(vertx);
+        this.tally = new CommandCounter(clients.traffic);
         this.verbs = verbs;
         this.hotKeys = shared.requests().recent().hotKeys().listener();
         this.eventLoop = ((ContextInternal) vertx.getOrCreateContext()).nettyEventLoop();
@@ -69,65 +69,65 @@ public final class RedisFrontEnd {
             };
             var unusedToo = vertx.executeBlocking(call, false);
         };
-        long unused = vertx.setPeriodic(CHECK_MILLIS, id -> check(System.nanoTime()));
+        long unused = vertx.setPeriodic(CHECK_INTERVAL_MILLIS, id -> check(System.nanoTime()));
     }
 
-    /** Serves a connection. */
+    /** Starts serving a connection. */
     public void connect(NetSocket socket) {
         ChannelHandlerContext next = ((NetSocketInternal) socket).channelHandlerContext();
-        Connection connection = new Connection(this, shared, socket, next);
+        RedisConnection connection = new RedisConnection(this, shared, socket, next);
         socket.closeHandler(ended -> connections.remove(connection));
-        // That a client has gone is no news.
+        // Client disconnects are not worth logging.
         socket.exceptionHandler(failure -> {});
         socket.shutdownHandler(timeout -> connection.end());
         connections.add(connection);
-        // Past the buffers of Vert.x, which copies what it hands on.
+        // Bypass Vert.x, which copies the buffers that it passes on.
         next.pipeline().addBefore(next.name(), "redis", connection);
     }
 
-    Clients clients() {
+    SessionRegistry clients() {
         return clients;
     }
 
-    /** How much is read at a time: not more than a connection may leave unread. */
+    /** Sizes socket reads so that one read never exceeds a connection's buffer limit. */
     RecvByteBufAllocator reads() {
         return reads;
     }
 
-    /** Carries out what takes longer than others of this event loop should wait. */
+    /** Returns the executor for tasks that would block the event loop. */
     Executor workers() {
         return workers;
     }
 
-    Verbs verbs() {
+    RedisCommandTable verbs() {
         return verbs;
     }
 
-    HotKeys.Listener hotKeys() {
+    HotKeys.Sampler hotKeys() {
         return hotKeys;
     }
 
-    /** Where replies are written before they are sent. */
-    Output output() {
+    /** Returns the shared buffer in which replies are encoded. */
+    RespOutput output() {
         return output;
     }
 
-    /** Where writes wait that need much memory. */
-    Rewrites rewrites() {
+    /** Returns the limiter for memory-intensive writes. */
+    ValueLoadLimiter rewrites() {
         return rewrites;
     }
 
-    /** Where commands are counted that have their replies. */
-    Tally tally() {
+    /** Returns the counter of completed commands. */
+    CommandCounter tally() {
         return tally;
     }
 
-    /** Where to put what was read; as long as asked for. */
+    /** Returns an input buffer of at least the given length. */
     byte[] input(int length) {
         return length > input.length ? new byte[length] : input;
     }
 
-    /** Whether something that strangers can cause may be logged: once a minute. */
+    /** Rate-limits warnings that unauthenticated clients can trigger to one per minute. */
     boolean mayWarn() {
         long now = System.nanoTime();
         if (warned && now - lastWarning < TimeUnit.MINUTES.toNanos(1)) {
@@ -138,28 +138,28 @@ public final class RedisFrontEnd {
         return true;
     }
 
-    /** Has the event loop look at what the service has answered; on any thread. */
-    void arrived(Arrival answer) {
-        Arrival before;
+    /** Queues a completion for the event loop. May be called on any thread. */
+    void arrived(LoopCompletion answer) {
+        LoopCompletion before;
         do {
             before = arrived.get();
             answer.next = before;
         } while (!arrived.compareAndSet(before, answer));
         if (before == null) {
-            eventLoop.execute(this::takeArrivals);
+            eventLoop.execute(this::drainCompletions);
         }
     }
 
-    private void takeArrivals() {
-        Arrival last = arrived.getAndSet(null);
-        for (Arrival answer = last; answer != null; answer = answer.next) {
+    private void drainCompletions() {
+        LoopCompletion last = arrived.getAndSet(null);
+        for (LoopCompletion answer = last; answer != null; answer = answer.next) {
             try {
-                answer.arrive();
+                answer.deliver();
             } catch (RuntimeException | OutOfMemoryError e) {
-                answer.connection.fail(e); // and the others go on
+                answer.connection.fail(e); // continue with the other connections
             }
         }
-        for (Arrival answer = last; answer != null; answer = answer.next) {
+        for (LoopCompletion answer = last; answer != null; answer = answer.next) {
             try {
                 if (answer.connection.replies().isReady()) {
                     answer.connection.run();
@@ -170,10 +170,10 @@ public final class RedisFrontEnd {
         }
     }
 
-    /** Ends connections that have been stuck for too long. */
+    /** Updates the traffic rates and closes stalled connections. */
     void check(long now) {
         clients.traffic.second(now);
-        for (Connection connection : List.copyOf(connections)) {
+        for (RedisConnection connection : List.copyOf(connections)) {
             connection.check(now);
         }
     }

@@ -1,7 +1,7 @@
 package io.stave.server.redis;
 
-import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.Reply;
+import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.Command;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Procedure.Call;
@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** The commands between MULTI and EXEC. */
+/** The commands queued between {@code MULTI} and {@code EXEC}. */
 public final class TransactionQueue {
 
     /** The approximate size of the objects that a queued script needs in addition to its request. */
@@ -19,30 +19,30 @@ public final class TransactionQueue {
     private static final Reply<Outcome> SCRIPT_REPLY = (outcome, out) ->
             out.reply(Objects.requireNonNull(outcome.result().value()).bytes());
 
-    /** How to reply to one command: with the results of so many commands of the service. */
+    /** One Redis command: the range of results that belongs to it, and how to reply. */
     private record Part(int first, int count, Reply<Outcome> answer) {}
 
-    /** A script, and its place among the commands of the service. */
+    /** A script and its position among the service commands. */
     public record QueuedScript(int commandsBefore, Call call) {}
 
-    private final Namespace before;
+    private final Namespace initialNamespace;
     private final List<Command> commands = new ArrayList<>();
     private final List<QueuedScript> scripts = new ArrayList<>();
     private final List<Part> parts = new ArrayList<>();
-    private final List<Runnable> afterwards = new ArrayList<>();
+    private final List<Runnable> afterCommit = new ArrayList<>();
     private long bytes;
     private boolean aborted;
 
     TransactionQueue(Namespace before) {
-        this.before = before;
+        this.initialNamespace = before;
     }
 
-    /** The namespace that was chosen when it began. */
-    public Namespace before() {
-        return before;
+    /** Returns the namespace that was selected at {@code MULTI}. */
+    public Namespace initialNamespace() {
+        return initialNamespace;
     }
 
-    /** Adds a command, which takes so many bytes. */
+    /** Adds a Redis command, given as its service commands and memory cost. */
     void add(List<Command> more, long cost, Reply<Outcome> answer) {
         if (!aborted) {
             bytes += cost;
@@ -65,24 +65,24 @@ public final class TransactionQueue {
         add(List.of(), SCRIPT_OVERHEAD, (outcome, out) -> out.error(line));
     }
 
-    /** Takes note that a command was refused, so that the transaction will not take place. */
+    /** Marks the transaction as aborted because a command was rejected. */
     public void abort() {
         aborted = true;
         bytes = 0;
         commands.clear();
         scripts.clear();
         parts.clear();
-        afterwards.clear();
+        afterCommit.clear();
     }
 
-    /** Has something done once the transaction has taken effect, whether or not the client is still there. */
-    public void afterwards(Runnable action) {
-        afterwards.add(action);
+    /** Registers an action to run after the commit, even if the client has disconnected. */
+    public void afterCommit(Runnable action) {
+        afterCommit.add(action);
     }
 
-    /** {@return what is to be done then, in this order} */
-    public List<Runnable> afterwards() {
-        return afterwards;
+    /** {@return the actions to run after the commit, in order} */
+    public List<Runnable> afterCommit() {
+        return afterCommit;
     }
 
     public boolean isAborted() {
@@ -101,18 +101,18 @@ public final class TransactionQueue {
         return scripts;
     }
 
-    /** About how much memory it takes. */
+    /** Returns the approximate memory held. */
     public long bytes() {
         return bytes;
     }
 
-    /** Writes the reply to the only command. */
-    public void writeOne(Outcome outcome, Output out) {
+    /** Writes the reply of a queue that holds a single command. */
+    public void writeOne(Outcome outcome, RespOutput out) {
         out.write(parts.get(0).answer, outcome);
     }
 
     /** Writes the replies to all commands. */
-    public void write(Outcome outcome, Output out) {
+    public void write(Outcome outcome, RespOutput out) {
         out.array(parts.size());
         for (Part part : parts) {
             Outcome own = new Outcome(true, -1, outcome.results().subList(part.first, part.first + part.count));

@@ -1,4 +1,4 @@
-/** Connections of the Redis protocol, versions 2 and 3: what is under way for each, and the order of its replies. */
+/** The Redis front end (RESP2 and RESP3): connections, sessions, pipelining and reply ordering. */
 @NullMarked
 package io.stave.server.redis;
 

@@ -13,22 +13,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store that holds the result of applying the transactions of a {@link Log}. In a cluster it is a {@link Replica},
- * which follows a Raft log; on a single server it is a {@link LocalReplica}, whose store is the log.
+ * A store that holds the result of applying the transactions of a {@link TransactionLog}. In a cluster it is a
+ * {@link Replica}, which follows a Raft log; on a single server it is a {@link LocalReplica}, whose store is the log.
  *
  * <p>One thread at a time applies and commits transactions. Any thread may read.
  */
 public abstract class AbstractReplica extends ReplicaReads implements AutoCloseable {
 
-    final Usage usage;
+    final QuotaUsage usage;
     private final BatchEncoder encoder;
 
     /** The keys that expire next; null while there is no listener. */
-    private final AtomicReference<@Nullable Expiries> expiries = new AtomicReference<>();
+    private final AtomicReference<@Nullable ExpiryTracker> expiries = new AtomicReference<>();
 
-    AbstractReplica(Log log, Executor workers, Map<Namespace, Long> quotas, BatchEncoder encoder) {
+    AbstractReplica(TransactionLog log, Executor workers, Map<Namespace, Long> quotas, BatchEncoder encoder) {
         super(log, workers);
-        this.usage = new Usage(quotas);
+        this.usage = new QuotaUsage(quotas);
         this.encoder = encoder;
     }
 
@@ -48,7 +48,7 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
     }
 
     /** {@return the keys that expire next} Tracking starts with the first call. */
-    final Expiries watchExpiries(Supplier<Expiries> first) {
+    final ExpiryTracker watchExpiries(Supplier<ExpiryTracker> first) {
         return Objects.requireNonNull(expiries.updateAndGet(known -> known == null ? first.get() : known));
     }
 
@@ -71,7 +71,7 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
      *
      * @param addition adds records that are not writes of the round
      */
-    final int store(Round done, Consumer<Batch> addition) {
+    final int store(ApplyBatch done, Consumer<Batch> addition) {
         int records;
         batches.writeLock().lock();
         try {
@@ -80,7 +80,7 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
                 addition.accept(batch);
                 records = batch.count();
                 BatchResult result = store().apply(batch);
-                Expiries watched = expiries.get();
+                ExpiryTracker watched = expiries.get();
                 if (watched != null) {
                     watched.written(done.writes());
                 }
@@ -101,9 +101,10 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
      *
      * @param now by the clock of the log
      */
-    public final Draft draft(long now) {
+    public final TransactionDraft draft(long now) {
         ReplicaState known = state();
-        return new Draft(store(), usage.isLimited() ? usage.copy() : usage, known, Math.max(known.time(), now));
+        return new TransactionDraft(
+                store(), usage.isLimited() ? usage.copy() : usage, known, Math.max(known.time(), now));
     }
 
     /** Releases the quota of expired keys. Call once per second; it may take a while. */

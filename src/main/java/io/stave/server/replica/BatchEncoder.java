@@ -2,13 +2,13 @@ package io.stave.server.replica;
 
 import io.stave.Batch;
 import io.stave.WriteOptions;
-import io.stave.server.replica.codec.StoredForm;
-import io.stave.server.service.State.Write;
+import io.stave.server.replica.codec.ValueCodec;
+import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 
-/** Encodes the writes of a {@link Round} as a batch for the store, and reuses its buffers for the next round. */
+/** Encodes the writes of a {@link ApplyBatch} as a batch for the store, and reuses its buffers for the next round. */
 final class BatchEncoder {
 
     private static final int INITIAL_LENGTH = 4096;
@@ -22,7 +22,7 @@ final class BatchEncoder {
     }
 
     /** {@return a batch that is valid until the next call} */
-    Batch encode(Round round) {
+    Batch encode(ApplyBatch round) {
         batch.clear();
         for (Write write : round.writes()) {
             if (round.isReplaced(write)) {
@@ -46,13 +46,13 @@ final class BatchEncoder {
     }
 
     private ByteBuffer encode(Value value) {
-        int length = value.bytes().length + StoredForm.MAX_OVERHEAD;
+        int length = value.bytes().length + ValueCodec.MAX_OVERHEAD;
         if (length > bytes.capacity()) {
             bytes = ByteBuffer.allocate(Math.max(length, 2 * bytes.capacity()));
         }
         bytes.clear();
         // The version is still 0 if the store assigns it.
-        StoredForm.encode(value, value.version(), bytes);
+        ValueCodec.encode(value, value.version(), bytes);
         return bytes.flip();
     }
 

@@ -3,8 +3,8 @@ package io.stave.server.replica;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Upload;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
@@ -16,17 +16,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value that arrives in pieces, which become its chunks. The first one is kept until there is a second, for most
- * values have one alone.
+ * The base class of uploads, which store a value chunk by chunk. The first chunk is held back until a second arrives,
+ * because most values have only one and are stored inline.
  */
 abstract class ChunkedUpload implements Upload {
 
-    final Key key;
+    final NamespacedKey key;
 
-    /** Of the chunks. */
+    /** The id in the chunks' keys. */
     final long id = ThreadLocalRandom.current().nextLong();
 
-    private final Log log;
+    private final TransactionLog log;
     private byte @Nullable [] first;
     private int count;
     private long length;
@@ -34,11 +34,11 @@ abstract class ChunkedUpload implements Upload {
     private boolean closed;
 
     /**
-     * Begins.
+     * Starts an upload.
      *
-     * @param log carries out what makes it the value of the key
+     * @param log applies the final put
      */
-    ChunkedUpload(Key key, Log log) {
+    ChunkedUpload(NamespacedKey key, TransactionLog log) {
         this.key = key;
         this.log = log;
     }
@@ -46,14 +46,14 @@ abstract class ChunkedUpload implements Upload {
     /**
      * Stores a chunk.
      *
-     * @param before the first one, if that is not stored yet
+     * @param before the first chunk, if it has not been stored yet
      */
     abstract CompletableFuture<@Nullable Void> store(byte @Nullable [] before, int number, byte[] piece);
 
-    /** Has the key name the chunks when they are as safe as it will be. */
+    /** Runs the final put once the chunks are at least as durable as it will be. */
     abstract CompletableFuture<Result> afterChunks(Supplier<CompletableFuture<Result>> naming);
 
-    /** The sender is done. */
+    /** Called when the upload is closed. */
     abstract void end(int chunks, boolean named);
 
     @Override

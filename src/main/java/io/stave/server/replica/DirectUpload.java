@@ -1,7 +1,7 @@
 package io.stave.server.replica;
 
 import io.stave.Stave;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Value;
 import java.util.concurrent.CompletableFuture;
@@ -10,30 +10,33 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the chunks of a long value straight to the store, where that is the log: other writes do not wait for them.
- * They are forced before the key names them. What a namespace may have is judged as they arrive.
+ * An upload on a standalone server. It writes chunks directly to the store, so that other writes do not queue behind
+ * them, and syncs them before the key refers to them. The namespace quota is checked as they arrive.
  */
 final class DirectUpload extends ChunkedUpload {
 
-    /** After so many chunks they are forced, so that the last force is short and holds nobody up. */
-    private static final int FORCED_TOGETHER = 32;
+    /** Sync periodically, so that the final fsync is short and does not stall other writers. */
+    private static final int CHUNKS_PER_SYNC = 32;
 
-    private final LongValues longValues;
+    private final ChunkedValues longValues;
 
-    /** Its chunks may be lost if this one stops: a force of another one would say nothing about them. */
+    /**
+     * Pinned to one store instance: if it fails its chunks may be lost, and syncing the reopened one would prove
+     * nothing.
+     */
     private final Stave store;
 
-    private final Usage usage;
+    private final QuotaUsage usage;
 
-    /** The last chunk on its way to the disk. */
+    /** The chunk write in flight. */
     private CompletableFuture<@Nullable Void> writing = CompletableFuture.completedFuture(null);
 
-    /** What the key has when the second piece comes, and how many bytes count as arriving. */
+    /** The key's value when the second chunk arrived, and the bytes charged to the quota so far. */
     private @Nullable Value replaced;
 
     private final AtomicLong counted = new AtomicLong();
 
-    DirectUpload(Key key, Log log, LongValues longValues, Stave store, Usage usage) {
+    DirectUpload(NamespacedKey key, TransactionLog log, ChunkedValues longValues, Stave store, QuotaUsage usage) {
         super(key, log);
         this.longValues = longValues;
         this.store = store;
@@ -46,12 +49,12 @@ final class DirectUpload extends ChunkedUpload {
         writing = longValues.work(() -> {
             arrive(before, piece);
             if (before != null) {
-                put(Key.ofUpload(id), key.stored());
-                longValues.expect(); // behind the record, or a collection under way would miss it
-                put(Key.ofChunk(id, 0), before);
+                put(NamespacedKey.ofUpload(id), key.stored());
+                longValues.expect(); // after the record, or a running collection would miss it
+                put(NamespacedKey.ofChunk(id, 0), before);
             }
-            put(Key.ofChunk(id, number), piece);
-            if (number % FORCED_TOGETHER == 0) {
+            put(NamespacedKey.ofChunk(id, number), piece);
+            if (number % CHUNKS_PER_SYNC == 0) {
                 store.sync();
             }
             return null;
@@ -59,13 +62,13 @@ final class DirectUpload extends ChunkedUpload {
         return writing;
     }
 
-    private void put(Key record, byte[] bytes) {
-        long unusedVersion = store.put(record.stored(), bytes, LongValues.UNFORCED);
+    private void put(NamespacedKey record, byte[] bytes) {
+        long unusedVersion = store.put(record.stored(), bytes, ChunkedValues.NO_SYNC);
     }
 
     private void arrive(byte @Nullable [] before, byte[] piece) {
         if (usage.isLimited()) {
-            replaced = before == null ? replaced : Round.read(store, key);
+            replaced = before == null ? replaced : ApplyBatch.read(store, key);
             long bytes = (before == null ? 0 : before.length) + piece.length;
             usage.arrive(key, replaced, bytes);
             counted.addAndGet(bytes);
@@ -78,7 +81,7 @@ final class DirectUpload extends ChunkedUpload {
 
     @Override
     CompletableFuture<Result> afterChunks(Supplier<CompletableFuture<Result>> naming) {
-        // The client may leave, and this be closed, before the key names the chunks.
+        // The client may disconnect, closing this upload, before the key refers to the chunks.
         longValues.use(id, 1);
         return longValues
                 .<@Nullable Void>work(() -> {
@@ -87,19 +90,19 @@ final class DirectUpload extends ChunkedUpload {
                 })
                 .thenCompose(forced -> naming.get())
                 .whenComplete((result, failure) -> {
-                    stopCounting(); // before the answer: as the value of the key its bytes are counted already
+                    stopCounting(); // before responding: the bytes now count as the key's value
                     longValues.use(id, -1);
                 });
     }
 
-    /** What was given up is deleted at once where it counts, for its sender may want to try again. */
+    /** Under a quota, an aborted upload is deleted immediately, since the client may retry. */
     @Override
     void end(int chunks, boolean named) {
         longValues.use(id, -1);
         if (usage.isLimited()) {
             var unused = writing.whenComplete((done, failure) -> longValues.work(() -> {
                 if (counted.get() > 0 && !named) {
-                    LongValues.delete(store, id, chunks);
+                    ChunkedValues.delete(store, id, chunks);
                 }
                 stopCounting();
                 return null;

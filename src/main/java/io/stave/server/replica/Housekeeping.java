@@ -10,29 +10,29 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a server has to look after again and again, on one thread. Each job is on its own: if one fails, it is tried
- * again the next time, and the others go on.
+ * Runs a server's periodic maintenance jobs on one thread. A failed job is retried at its next run and does not affect
+ * the others.
  */
 public final class Housekeeping implements AutoCloseable {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    private static final int PATIENCE_SECONDS = 10;
+    private static final int SHUTDOWN_TIMEOUT_SECONDS = 10;
 
     private final ScheduledExecutorService thread =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("stave-housekeeping"));
 
     /**
-     * Has a job done for as long as this is open.
+     * Schedules a job until this is closed.
      *
-     * @param job what it is, in a few words, to be followed by "failed"
-     * @param seconds from the end of one time to the beginning of the next
+     * @param job a short description that can precede "failed" in the log
+     * @param seconds the delay between the end of one run and the start of the next
      */
     public void repeat(String job, long seconds, Runnable task) {
         var unused = thread.scheduleWithFixedDelay(job(job, task), seconds, seconds, TimeUnit.SECONDS);
     }
 
-    /** The same for another thread: a job that never throws, and says once that it has failed. */
+    /** Wraps a task for another thread, so that it never throws and logs each distinct failure once. */
     public static Runnable job(String name, Runnable task) {
         return new Job(name, task);
     }
@@ -40,7 +40,7 @@ public final class Housekeeping implements AutoCloseable {
     private static final class Job implements Runnable {
         private final String name;
         private final Runnable task;
-        private String complaint = "";
+        private String lastError = "";
 
         Job(String name, Runnable task) {
             this.name = name;
@@ -51,31 +51,31 @@ public final class Housekeeping implements AutoCloseable {
         public void run() {
             try {
                 task.run();
-                complaint = "";
-            } catch (RuntimeException | OutOfMemoryError e) { // or it would never be tried again
-                complain(e);
+                lastError = "";
+            } catch (RuntimeException | OutOfMemoryError e) { // otherwise it would never be scheduled again
+                logOnce(e);
             }
         }
 
-        /** Once, though it may fail each second. */
-        private void complain(Throwable failure) {
+        /** Logs a failure once, even if it recurs every second. */
+        private void logOnce(Throwable failure) {
             String now = String.valueOf(failure.getMessage());
-            if (!now.equals(complaint)) {
-                complaint = now;
+            if (!now.equals(lastError)) {
+                lastError = now;
                 boolean isExpected = failure instanceof StaveException || failure instanceof ServiceException;
                 LOG.log(Level.WARNING, name + " failed and will be tried again: " + now, isExpected ? null : failure);
             }
         }
     }
 
-    /** Begins no job any more. */
+    /** Stops scheduling jobs. */
     @Override
     public void close() {
         var unused = thread.shutdownNow();
     }
 
-    /** Waits for the job that was under way at {@link #close}. */
+    /** Waits for the job that was running at {@link #close}. */
     public void awaitEnd() throws InterruptedException {
-        boolean unused = thread.awaitTermination(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        boolean unused = thread.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 }

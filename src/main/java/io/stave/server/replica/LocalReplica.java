@@ -3,11 +3,11 @@ package io.stave.server.replica;
 import io.stave.Change;
 import io.stave.Stave;
 import io.stave.StaveException;
-import io.stave.server.service.Key;
+import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
-import io.stave.server.service.Times;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
@@ -31,7 +31,7 @@ public final class LocalReplica extends AbstractReplica {
     private volatile long versionOffset;
 
     // Confined to the writing thread.
-    private @Nullable LocalRound round;
+    private @Nullable LocalApplyBatch round;
 
     /** The version of the next record if the data is inherited; otherwise 0. */
     private long nextVersion;
@@ -44,7 +44,7 @@ public final class LocalReplica extends AbstractReplica {
      * @param workers read chunked values
      * @param quotas the maximum size of keys and values, by namespace
      */
-    public LocalReplica(Supplier<Stave> opener, Log log, Executor workers, Map<Namespace, Long> quotas) {
+    public LocalReplica(Supplier<Stave> opener, TransactionLog log, Executor workers, Map<Namespace, Long> quotas) {
         super(log, workers, quotas, new BatchEncoder(Integer.MAX_VALUE));
         this.opener = opener;
         this.store = openStore();
@@ -78,7 +78,8 @@ public final class LocalReplica extends AbstractReplica {
         if (versionOffset == 0) {
             return change.version();
         }
-        Value value = change.deleted() ? null : get(Key.ofStored(change.key())); // The cluster may have written it.
+        Value value =
+                change.deleted() ? null : get(NamespacedKey.ofStored(change.key())); // The cluster may have written it.
         return value == null ? versionOffset + change.version() : value.version();
     }
 
@@ -89,9 +90,9 @@ public final class LocalReplica extends AbstractReplica {
      */
     public Outcome apply(Transaction transaction, long now) {
         if (round == null) {
-            round = new LocalRound(store, usage, now, nextVersion);
+            round = new LocalApplyBatch(store, usage, now, nextVersion);
         }
-        return round.apply(transaction.at(new Times(now, 0)));
+        return round.apply(transaction.at(new ExpiryTimeBase(now, 0)));
     }
 
     /** Whether the pending batch is large enough to be committed. */
@@ -130,14 +131,14 @@ public final class LocalReplica extends AbstractReplica {
     }
 
     /** Implements {@link KeyValueService#requireRoom}. */
-    public void requireRoom(Key key, long length) {
+    public void requireRoom(NamespacedKey key, long length) {
         if (usage.isLimited()) {
-            usage.requireRoom(key, Round.read(store, key), length);
+            usage.requireRoom(key, ApplyBatch.read(store, key), length);
         }
     }
 
     /** Implements {@link KeyValueService#upload}. The chunks bypass the log. */
-    public Upload upload(Key key) {
+    public Upload upload(NamespacedKey key) {
         return new DirectUpload(key, log, longValues, store, usage);
     }
 }

@@ -7,17 +7,17 @@ import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreListener;
 import io.stave.engine.io.RetainingClock;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.replica.feed.KeyChange;
 import io.stave.server.service.Attempt;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command.RaiseVersions;
-import io.stave.server.service.Key;
+import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.Namespace;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
@@ -42,14 +42,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replica extends AbstractReplica {
 
-    /** So much memory a replica keeps for batches: a node may have many of them, most of which are idle. */
-    private static final int KEPT_FOR_BATCHES = 256 << 10;
+    /** The buffer memory kept between batches. It is small because a node may have many, mostly idle, replicas. */
+    private static final int RETAINED_BUFFER_BYTES = 256 << 10;
 
     /**
-     * For so long after their expiry values are kept for a new shard's replicas, or one node that is down would fill
-     * the disks of the others. Who comes later gets the data from the shard's leader.
+     * How long expired values are retained for a child shard's replicas. Without a limit, one node that is down would
+     * fill its peers' disks. A later replica gets the data from the child's leader.
      */
-    private static final long MOST_RETAINED_MILLIS = 600_000;
+    private static final long MAX_RETENTION_MILLIS = 600_000;
 
     private final Function<Options, Stave> directory;
     private final ReplicaChanges changes = new ReplicaChanges(this);
@@ -58,15 +58,15 @@ public final class Replica extends AbstractReplica {
     private volatile ReplicaState state = ReplicaState.NONE;
 
     /**
-     * The time of the earliest {@link Offspring}. Its log goes on from there and may keep a key from expiring, so a
-     * replica that is made late needs all keys that were alive then.
+     * The time of the earliest {@link ChildShard}. The child's log continues from there and may extend an expiry, so a
+     * replica created later needs every key that was live then.
      */
-    private volatile long dividedAt = Long.MAX_VALUE;
+    private volatile long earliestSplitTime = Long.MAX_VALUE;
 
     private final InstantSource clock = new RetainingClock() {
         @Override
         public long retainsAfter() {
-            return Math.max(dividedAt, time() - MOST_RETAINED_MILLIS);
+            return Math.max(earliestSplitTime, time() - MAX_RETENTION_MILLIS);
         }
 
         @Override
@@ -80,37 +80,39 @@ public final class Replica extends AbstractReplica {
         }
     };
 
-    // For the thread that applies: what is not in the store yet.
-    private @Nullable LogRound round;
+    // The uncommitted batch. Confined to the apply thread.
+    private @Nullable ReplicatedApplyBatch round;
     private ReplicaState next = ReplicaState.NONE;
 
     /**
-     * Opens the data in a directory, or begins with none.
+     * Opens or creates a replica in a directory.
      *
-     * @param log carries out what long values need, through the log
-     * @param workers read long values
+     * @param log applies the commands that chunked values need
+     * @param workers read chunked values
      */
-    public Replica(Path directory, Log log, Executor workers) {
+    public Replica(Path directory, TransactionLog log, Executor workers) {
         this(directory, log, workers, StoreListener.NONE, Map.of());
     }
 
     /**
-     * Likewise.
+     * Opens a replica with a listener and quotas.
      *
-     * @param listener hears what happens in the store
-     * @param quotas how many bytes of keys and values a namespace may have, where {@link #refusal} is to say so
+     * @param listener receives the store's events
+     * @param quotas the byte limits of namespaces, checked by {@link #checkQuota}
      */
-    public Replica(Path directory, Log log, Executor workers, StoreListener listener, Map<Namespace, Long> quotas) {
+    public Replica(
+            Path directory, TransactionLog log, Executor workers, StoreListener listener, Map<Namespace, Long> quotas) {
         this(options -> Stave.open(directory, options.listener(listener)), log, workers, quotas);
     }
 
     /**
-     * Likewise.
+     * Opens a replica through a factory.
      *
-     * @param directory opens the store there, now and after it was replaced
+     * @param directory opens the store, initially and after it was replaced
      */
-    public Replica(Function<Options, Stave> directory, Log log, Executor workers, Map<Namespace, Long> quotas) {
-        super(log, workers, quotas, new BatchEncoder(KEPT_FOR_BATCHES));
+    public Replica(
+            Function<Options, Stave> directory, TransactionLog log, Executor workers, Map<Namespace, Long> quotas) {
+        super(log, workers, quotas, new BatchEncoder(RETAINED_BUFFER_BYTES));
         this.directory = directory;
         this.store = attach(open());
     }
@@ -123,9 +125,9 @@ public final class Replica extends AbstractReplica {
             awaitKeydir(opened);
             ReplicaState found = ReplicaState.of(opened);
             if (found.index() == 0 && opened.stats().keys() > 0) {
-                throw new ServiceException(Reason.DAMAGED, "its store is no replica's");
+                throw new ServiceException(Reason.DAMAGED, "the store does not belong to a replica");
             }
-            dividedAt = earliestDivision(opened);
+            earliestSplitTime = earliestSplit(opened);
             state = found;
             return opened;
         } catch (RuntimeException e) {
@@ -139,8 +141,8 @@ public final class Replica extends AbstractReplica {
         RecoveryReport unused = store.recoveryReport();
     }
 
-    private static long earliestDivision(Stave store) {
-        return offspring(store).stream().mapToLong(Offspring::time).min().orElse(Long.MAX_VALUE);
+    private static long earliestSplit(Stave store) {
+        return offspring(store).stream().mapToLong(ChildShard::time).min().orElse(Long.MAX_VALUE);
     }
 
     @Override
@@ -153,33 +155,33 @@ public final class Replica extends AbstractReplica {
         return state;
     }
 
-    /** {@return the changes of its keys, in a cluster} */
+    /** {@return the replica's change feed in a cluster} */
     public ReplicaChanges changes() {
         return changes;
     }
 
-    /** {@return the index of the last entry that is in the store; 0 if there is none} */
+    /** {@return the index of the last committed entry in the store, or 0} */
     public long applied() {
         return state.index();
     }
 
     /**
-     * Applies an entry in memory; {@link #commit} brings it to the store. Its index gives the version of what it
+     * Applies an entry in memory; {@link #commit} writes it to the store. Its index determines the version of its
      * writes.
      *
-     * @param entry what {@link TransactionForm} has written
-     * @return what became of it, to be told after the commit
-     * @throws RuntimeException if this node cannot say what became of it; it has to stop applying, and be opened again
+     * @param entry a transaction encoded by {@link TransactionCodec}
+     * @return the outcome, to be reported only after the commit
+     * @throws RuntimeException if this node cannot determine the outcome; it must stop applying and be reopened
      */
     public Attempt<Outcome> apply(long index, ByteBuffer entry) {
-        TransactionForm.Stamped stamped = TransactionForm.decode(entry);
-        LogRound current = round;
+        TransactionCodec.Stamped stamped = TransactionCodec.decode(entry);
+        ReplicatedApplyBatch current = round;
         if (current == null) {
-            current = new LogRound(store, usage);
+            current = new ReplicatedApplyBatch(store, usage);
             round = current;
             next = state;
         }
-        // Clocks of two leaders differ: what has expired stays so.
+        // Leaders' clocks differ. Log time never goes back, so that expired keys stay expired.
         next = next.at(index, Math.max(next.time(), stamped.time()));
         current.at(next.time(), next.version(), stamped.notes(), next.isFollowed(next.time()));
         Transaction transaction = stamped.transaction();
@@ -195,7 +197,7 @@ public final class Replica extends AbstractReplica {
                         next.time(),
                         Slots.of(current.get(Slots.KEY)),
                         Value.number(current.get(RaiseVersions.KEY)),
-                        Value.number(current.get(Times.BEHIND)),
+                        Value.number(current.get(ExpiryTimeBase.BEHIND)),
                         Math.max(next.followed(), expiry(current, transaction)));
             }
             return Attempt.done(outcome);
@@ -207,44 +209,44 @@ public final class Replica extends AbstractReplica {
         }
     }
 
-    /** When a mark expires that a transaction has put; 0 if it was something else. */
-    private static long expiry(LogRound round, Transaction transaction) {
-        Key key = transaction.commands().get(0).key();
+    /** The expiry of the feed mark that a transaction has written, or 0 if it wrote something else. */
+    private static long expiry(ReplicatedApplyBatch round, Transaction transaction) {
+        NamespacedKey key = transaction.commands().get(0).key();
         Value mark = ReplicaChanges.isMark(key) ? round.get(key) : null;
         return mark == null ? 0 : mark.expiry();
     }
 
-    /** {@return the time of the last entry that was applied in memory} */
+    /** {@return the log time of the last entry applied in memory} */
     public long reached() {
         return next.time();
     }
 
-    /** {@return whether so much was applied that it should be committed, and the answers be given} */
+    /** {@return whether the batch is large enough to be committed} */
     public boolean isFull() {
         return round != null && round.isFull();
     }
 
-    /** Brings to the store what was applied. */
+    /** Writes the applied transactions to the store. */
     public void commit() {
-        LogRound current = round;
+        ReplicatedApplyBatch current = round;
         if (current != null) {
             commit(current, next);
             round = null;
         }
     }
 
-    /** Says that the log is applied up to an index, behind entries of which this replica does not hear. */
+    /** Advances the applied index past entries that are not delivered to the state machine. */
     public void skipTo(long index) {
         if (index > applied()) {
-            commit(new LogRound(store, usage), state.at(index, time()));
+            commit(new ReplicatedApplyBatch(store, usage), state.at(index, time()));
         }
     }
 
-    private void commit(LogRound done, ReplicaState reached) {
+    private void commit(ReplicatedApplyBatch done, ReplicaState reached) {
         List<KeyChange> changed = changes.of(done);
         int unused = store(done, batch -> batch.put(ReplicaState.APPLIED.stored(), reached.applied()));
-        if (done.writes().stream().anyMatch(write -> Offspring.isKey(write.key))) {
-            dividedAt = earliestDivision(store); // before the clock of the store goes on
+        if (done.writes().stream().anyMatch(write -> ChildShard.isKey(write.key))) {
+            earliestSplitTime = earliestSplit(store); // before the store's clock advances
         }
         long before = state.version();
         state = reached;
@@ -252,18 +254,19 @@ public final class Replica extends AbstractReplica {
     }
 
     /**
-     * Tells whether a namespace has space for a transaction, by what is applied up to now. Only whoever gives it to the
-     * log asks, for other replicas may have other limits.
+     * Checks a transaction against the quotas and the applied state. Only the proposing node does this, since other
+     * replicas may have different limits.
      *
-     * @return why it is to be refused, or null
+     * @return the error to reject it with, or null
      */
-    public @Nullable ServiceException refusal(Transaction transaction) {
+    public @Nullable ServiceException checkQuota(Transaction transaction) {
         if (!usage.isLimited() || transaction.commands().stream().noneMatch(usage::concerns)) {
             return null;
         }
         try {
-            transaction.commands().forEach(command -> usage.pass(command, key -> Round.read(store, key)));
-            Outcome unused = new LocalRound(store, usage.copy(), time(), 0).apply(transaction.at(state.times(time())));
+            transaction.commands().forEach(command -> usage.trackUpload(command, key -> ApplyBatch.read(store, key)));
+            Outcome unused =
+                    new LocalApplyBatch(store, usage.copy(), time(), 0).apply(transaction.at(state.times(time())));
         } catch (ServiceException | StaveException e) {
             if (e instanceof ServiceException known && known.reason() == Reason.QUOTA_EXCEEDED) {
                 usage.refused();
@@ -280,9 +283,9 @@ public final class Replica extends AbstractReplica {
     }
 
     /**
-     * Has the store replaced by another state of the same log.
+     * Replaces the store with another state of the same log.
      *
-     * @param exchange moves the other one to this directory; the store is closed meanwhile, and reads are refused
+     * @param exchange moves the new store into this directory; meanwhile the store is closed and reads are rejected
      */
     public void replace(Runnable exchange) {
         round = null;

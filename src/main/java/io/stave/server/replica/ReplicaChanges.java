@@ -8,16 +8,16 @@ import io.stave.Entry;
 import io.stave.Range;
 import io.stave.Stave;
 import io.stave.WriteOptions;
-import io.stave.server.replica.codec.StoredForm;
+import io.stave.server.replica.codec.ValueCodec;
 import io.stave.server.replica.feed.KeyChange;
-import io.stave.server.replica.feed.Readers;
+import io.stave.server.replica.feed.ReaderCache;
 import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
 import io.stave.server.service.HandOff;
-import io.stave.server.service.Key;
+import io.stave.server.service.KeyState.Write;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Slots;
-import io.stave.server.service.State.Write;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
@@ -38,55 +38,54 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of a replica in a cluster, in the order of the log: the latest from memory, others from the disk. Places
- * are versions of the log, and so every replica can go on where another one has ended.
+ * The change feed of a cluster replica, in log order: recent changes come from memory, older ones from disk. Positions
+ * are log versions, so a reader can resume on any replica.
  *
- * <p>The store forgets deletes, and each replica at other times. So the log has a <em>mark</em> put into the data now
- * and then as long as somebody follows the changes. While there is one that has not expired, each replica notes
- * deletes, and puts of what expires, in records of their own. These live a little longer than the marks before them:
- * whoever has come at least as far as a mark that is still there has missed nothing. All of this is data like any
- * other, which new replicas, and shards that are divided off, begin with.
+ * <p>The store drops tombstones, at different times on each replica. So while the feed has readers, a <em>mark</em> is
+ * periodically written through the log. While an unexpired mark exists, every replica records deletes and expiring puts
+ * in separate <em>notes</em>. Notes live slightly longer than the marks before them, so a reader at or after a live
+ * mark has missed nothing. Marks and notes are ordinary data, which new replicas and child shards inherit.
  */
 public final class ReplicaChanges {
 
     /**
-     * Where 8 bytes are kept that tell this data from all other: what clients have of one is of no use with another.
-     * Comes with the first who asks.
+     * The record with the 8-byte id of this data set, which keeps cursors from being used on another. It is created for
+     * the first reader.
      */
-    public static final Key ID = Key.ofServers("changes");
+    public static final NamespacedKey ID = NamespacedKey.clusterRecord("changes");
 
-    /** What the keys of the marks begin with. */
-    private static final byte[] MARKS = Key.ofServers("followed/").stored();
+    /** The key prefix of marks. */
+    private static final byte[] MARKS = NamespacedKey.clusterRecord("followed/").stored();
 
-    /** Marks expire before what was noted behind them. */
-    private static final long MARKED_MILLIS = HandOff.REMEMBERED_MILLIS - TimeUnit.MINUTES.toMillis(10);
+    /** Marks expire before the notes that follow them. */
+    private static final long MARK_LIFETIME_MILLIS = HandOff.DELETE_RETENTION_MILLIS - TimeUnit.MINUTES.toMillis(10);
 
-    /** Between two marks, at the least. What lies behind one is read again by whoever begins there. */
-    private static final long BETWEEN_MARKS_MILLIS = TimeUnit.MINUTES.toMillis(1);
+    /** The minimum interval between marks. A reader on disk rescans from the preceding mark. */
+    private static final long MIN_MARK_INTERVAL_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-    private static final long MOST_BYTES = HeapBudget.REPLICA_CHANGES.bytes();
+    private static final long MAX_CACHE_BYTES = HeapBudget.REPLICA_CHANGES.bytes();
 
-    private static final long UNUSED_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /**
-     * What is wanted.
+     * A query for changes.
      *
-     * @param slots whose keys; the replica has to have just these
-     * @param prefix what the keys begin with in the store
-     * @param after the version behind which; negative to learn the present one
-     * @param limit how many changes at most, unless others have the same version as the last one
-     * @param waitMillis how long to wait if there is none
+     * @param slots the slots that the replica must own, exactly
+     * @param prefix the prefix of the stored keys
+     * @param after the version to start after; negative to get the current version
+     * @param limit the maximum number of changes, exceeded only to finish the last version
+     * @param waitMillis how long to wait if there are none
      */
     public record Wanted(Slots slots, byte[] prefix, long after, int limit, long waitMillis) {}
 
     /**
-     * What was found.
+     * The result of a query.
      *
-     * @param changes by ascending versions
-     * @param reached up to this version there are no others
-     * @param whole up to this version there are newer ones of those that were left out, and maybe others too
-     * @param isKnown whether nothing is missing; if not, the rest says nothing
-     * @param isMarkDue whether whoever follows the changes should have the log {@link #mark} the data
+     * @param changes the changes in version order
+     * @param reached the version up to which there are no other changes
+     * @param whole the version by which the replacements of all omitted, superseded changes have appeared
+     * @param isKnown whether nothing is missing; if false, the other fields are meaningless
+     * @param isMarkDue whether the reader should write a new {@link #mark}
      */
     public record Found(List<KeyChange> changes, long reached, long whole, boolean isKnown, boolean isMarkDue) {
 
@@ -94,26 +93,26 @@ public final class ReplicaChanges {
     }
 
     private final ReplicaReads replica;
-    private final Readers<StoredChanges> readers = new Readers<>();
+    private final ReaderCache<StoredChanges> readers = new ReaderCache<>();
 
     // Guarded by this.
     private final ArrayDeque<KeyChange> recent = new ArrayDeque<>();
     private final List<Runnable> waiting = new ArrayList<>();
     private long recentBytes;
 
-    /** Behind this version, and up to {@link #until}, all changes are in {@link #recent}. */
+    /** {@link #recent} holds all changes after this version, up to {@link #until}. */
     private long from = Long.MAX_VALUE;
 
     private long until = -1;
 
     private volatile long asked;
-    private volatile boolean remembers;
+    private volatile boolean caching;
 
     ReplicaChanges(ReplicaReads replica) {
         this.replica = replica;
     }
 
-    /** {@return what gives the data its {@link #ID}, unless it has one} */
+    /** {@return the transaction that creates the {@link #ID} if it is missing} */
     public static Transaction identify() {
         byte[] random = ByteBuffer.allocate(Long.BYTES)
                 .putLong(ThreadLocalRandom.current().nextLong())
@@ -122,39 +121,51 @@ public final class ReplicaChanges {
     }
 
     /**
-     * Lets those who follow a server go on when it has become a cluster.
+     * Lets a standalone server's feed readers resume after it has become a cluster.
      *
-     * @param server its store
-     * @param data a copy of that, with which the cluster begins
+     * @param server the server's store
+     * @param data the copy of it that the cluster starts with
      */
     public static void takeOver(Stave server, Path data) {
         Changes all = server.changes(new byte[0]).keysOnly();
         long since = all.since();
         if (since == server.stats().lastVersion() || ReplicaState.of(server).index() > 0) {
-            return; // Nobody has followed it, or its versions are no longer those of its store.
+            return; // The feed had no readers, or the server's versions differ from its store's.
         }
         long now = System.currentTimeMillis();
         try (Stave store = Stave.open(data);
                 Changes.Cursor changes = all.after(since)) {
             for (Change next = changes.next(Duration.ZERO); next != null; next = changes.next(Duration.ZERO)) {
                 Instant expiry = next.expiry();
-                Key key = Key.ofStored(next.key());
-                if (!key.isOfService() && (expiry != null || next.deleted() && !store.contains(next.key()))) {
+                NamespacedKey key = NamespacedKey.ofStored(next.key());
+                if (!key.isInternal() && (expiry != null || next.deleted() && !store.contains(next.key()))) {
                     Value written = expiry == null ? null : Value.of(new byte[0], null, now, expiry.toEpochMilli(), 0);
-                    put(store, key.lastWrite(), StoredChanges.absentFrom(written), now, HandOff.REMEMBERED_MILLIS, 0);
+                    put(
+                            store,
+                            key.lastWrite(),
+                            StoredChanges.absentFrom(written),
+                            now,
+                            HandOff.DELETE_RETENTION_MILLIS,
+                            0);
                 }
             }
             byte[] id = Arrays.copyOf(HexFormat.of().parseHex(all.storeId()), Long.BYTES);
             put(store, ID, id, now, 0, 0);
             byte[] place = ByteBuffer.allocate(Long.BYTES).putLong(since).array();
-            put(store, Key.ofStored(concat(MARKS, new byte[] {'0'})), place, now, MARKED_MILLIS, Math.max(1, since));
+            put(
+                    store,
+                    NamespacedKey.ofStored(concat(MARKS, new byte[] {'0'})),
+                    place,
+                    now,
+                    MARK_LIFETIME_MILLIS,
+                    Math.max(1, since));
         }
     }
 
-    private static void put(Stave store, Key key, byte[] bytes, long now, long lifetime, long version) {
+    private static void put(Stave store, NamespacedKey key, byte[] bytes, long now, long lifetime, long version) {
         long expiry = lifetime == 0 ? Value.NEVER : now + lifetime;
-        ByteBuffer encoded = ByteBuffer.allocate(StoredForm.MAX_OVERHEAD + bytes.length);
-        StoredForm.encode(Value.of(bytes, null, now, expiry, 0), version, encoded);
+        ByteBuffer encoded = ByteBuffer.allocate(ValueCodec.MAX_OVERHEAD + bytes.length);
+        ValueCodec.encode(Value.of(bytes, null, now, expiry, 0), version, encoded);
         WriteOptions options = WriteOptions.defaults().durability(Durability.OS);
         long unused = store.put(
                 ByteBuffer.wrap(key.stored()),
@@ -162,7 +173,7 @@ public final class ReplicaChanges {
                 expiry == Value.NEVER ? options : options.expiry(Instant.ofEpochMilli(expiry)));
     }
 
-    /** Forgets what was known of those who have followed another cluster, with whose data a new one begins. */
+    /** Deletes the feed id and marks of another cluster, whose data seeds a new one. */
     static void forget(Stave store) {
         Batch marks = new Batch().delete(ID.stored());
         try (Range.Cursor<byte[]> keys = store.prefix(MARKS).keys()) {
@@ -173,14 +184,14 @@ public final class ReplicaChanges {
         var unused = store.apply(marks);
     }
 
-    /** {@return what marks the data, for those who follow its changes} */
+    /** {@return a transaction that writes a mark} */
     public static Transaction mark() {
         byte[] name = HexFormat.of()
                 .toHexDigits(ThreadLocalRandom.current().nextLong())
                 .getBytes(StandardCharsets.US_ASCII);
-        Key key = Key.ofStored(concat(MARKS, name));
+        NamespacedKey key = NamespacedKey.ofStored(concat(MARKS, name));
         return Transaction.of(
-                new Command.Put(key, new byte[0], null, Command.in(MARKED_MILLIS), Condition.NONE, false));
+                new Command.Put(key, new byte[0], null, Command.in(MARK_LIFETIME_MILLIS), Condition.NONE, false));
     }
 
     private static byte[] concat(byte[] first, byte[] second) {
@@ -189,16 +200,16 @@ public final class ReplicaChanges {
         return both;
     }
 
-    static boolean isMark(Key key) {
+    static boolean isMark(NamespacedKey key) {
         return key.stored().length > MARKS.length && key.startsWith(MARKS);
     }
 
-    /** Whether a record of the store is a mark that the log had put up to some version. */
+    /** Whether a record is a mark written at or before a version. */
     static boolean isMark(Entry record, long version) {
-        return isMark(Key.ofStored(record.key())) && value(record).version() <= version;
+        return isMark(NamespacedKey.ofStored(record.key())) && value(record).version() <= version;
     }
 
-    /** {@return until when deletes are noted, by the time of the log; 0 if they are not} */
+    /** {@return the log time until which deletes are recorded, or 0} */
     static long markedUntil(Stave store) {
         long until = 0;
         try (Range.Cursor<Entry> marks = store.prefix(MARKS).entries()) {
@@ -210,13 +221,13 @@ public final class ReplicaChanges {
     }
 
     private static Value value(Entry mark) {
-        return StoredForm.decode(ByteBuffer.wrap(mark.value()), mark.version());
+        return ValueCodec.decode(ByteBuffer.wrap(mark.value()), mark.version());
     }
 
-    /** Finds changes, and waits for them if need be. */
+    /** Finds changes, waiting for them if necessary. */
     public CompletableFuture<Found> find(Wanted wanted, Executor workers) {
         asked = System.nanoTime();
-        remembers = true;
+        caching = true;
         CompletableFuture<Found> found = new CompletableFuture<>();
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(wanted.waitMillis);
         workers.execute(() -> attempt(wanted, deadline, workers, found));
@@ -251,7 +262,7 @@ public final class ReplicaChanges {
         }
     }
 
-    /** Has something run after the next change; false if there has been one. */
+    /** Registers a callback for the next change. Returns false if one has already happened. */
     private synchronized boolean await(long seen, Runnable again) {
         if (until > seen) {
             return false;
@@ -270,10 +281,10 @@ public final class ReplicaChanges {
     }
 
     private static boolean isMarkDue(ReplicaState state) {
-        return state.time() - (state.followed() - MARKED_MILLIS) >= BETWEEN_MARKS_MILLIS;
+        return state.time() - (state.followed() - MARK_LIFETIME_MILLIS) >= MIN_MARK_INTERVAL_MILLIS;
     }
 
-    /** What is in memory; null if the disk has to be asked. */
+    /** Serves a query from memory, or returns null if it needs the disk. */
     private @Nullable Found recent(Wanted wanted) {
         List<KeyChange> found = new ArrayList<>();
         long last = wanted.after;
@@ -316,19 +327,19 @@ public final class ReplicaChanges {
             }
             reader = new StoredChanges(store, replica.slots(), wanted.prefix, wanted.after, sequence);
         }
-        ReplicaState state = replica.state(); // before the force: so all up to there is found
+        ReplicaState state = replica.state(); // before the sync, so that everything up to this state is visible
         store.sync();
         List<KeyChange> changes = new ArrayList<>();
         reader.next(wanted.limit, state.version(), replica::time, changes);
-        if (sequence(store, wanted.after) < 0) { // what was noted behind it may have expired meanwhile
+        if (sequence(store, wanted.after) < 0) { // the notes may have expired during the read
             return Found.UNKNOWN;
         }
         readers.keep(wanted.prefix, reader.reached(), reader);
-        // The store leaves out changes that newer ones have replaced, which may have come until now.
+        // The store omits superseded changes, whose replacements may be as recent as the current version.
         return found(wanted, changes, reader.reached(), replica.state().version(), state);
     }
 
-    /** The sequence of the store behind which everything newer lies; negative if deletes may be missing there. */
+    /** The store sequence after which all newer changes are found, or a negative number if deletes may be missing. */
     private static long sequence(Stave store, long version) {
         long latest = -1;
         try (Range.Cursor<Entry> marks = store.prefix(MARKS).entries()) {
@@ -336,7 +347,7 @@ public final class ReplicaChanges {
                 Entry mark = marks.next();
                 Value value = value(mark);
                 if (value.version() <= version) {
-                    byte[] place = value.bytes(); // only where a server has become a cluster
+                    byte[] place = value.bytes(); // set only when a standalone server has become a cluster
                     latest = Math.max(
                             latest,
                             place.length == 0
@@ -348,19 +359,19 @@ public final class ReplicaChanges {
         return latest;
     }
 
-    // ---- for the thread that applies the log
+    // ---- called by the apply thread
 
-    /** {@return the changes of a batch, or null if nobody wants to know} */
+    /** {@return the changes of a batch, or null if there are no readers} */
     @Nullable
-    List<KeyChange> of(Round done) {
-        if (!remembers) {
+    List<KeyChange> of(ApplyBatch done) {
+        if (!caching) {
             return null;
         }
         List<KeyChange> changes = new ArrayList<>();
-        Write last = null; // of a client's key
+        Write last = null; // the last write of a user key
         for (Write write : done.writes()) {
             Value value = write.value;
-            last = write.key.isOfService() ? last : write;
+            last = write.key.isInternal() ? last : write;
             if (!done.isReplaced(write) && (write == last || notesMiss(write, last))) {
                 Value shown = write == last ? value : null;
                 long expiry = shown == null ? Value.NEVER : shown.expiry();
@@ -372,8 +383,8 @@ public final class ReplicaChanges {
     }
 
     /**
-     * Whether this notes a delete that has found nothing. It takes the place of the note of an earlier delete, which
-     * the disk shows no more: whoever has begun there has to hear of it.
+     * Whether this is the note of a delete that found no key. It overwrites the note of an earlier delete, which
+     * readers on disk can then no longer see, so it must be reported.
      */
     private static boolean notesMiss(Write note, @Nullable Write before) {
         return note.key.isLastWrite()
@@ -383,31 +394,28 @@ public final class ReplicaChanges {
     }
 
     /**
-     * The data has come from one version to another.
+     * Called when the data has advanced from one version to another.
      *
-     * @param changes null if they are not known here: the data was replaced, or the first reader has only just come.
-     *     They are on the disk
+     * @param changes null if they are only on disk, because the store was replaced or the first reader has just arrived
      */
     void committed(long before, long version, @Nullable List<KeyChange> changes) {
-        if (!remembers) {
+        if (!caching) {
             return;
         }
         List<Runnable> all;
         synchronized (this) {
-            remembers = System.nanoTime() - asked < UNUSED_NANOS;
-            if (until != before
-                    || !remembers
-                    || changes == null) { // nobody was told for a while, or the data was replaced
+            caching = System.nanoTime() - asked < IDLE_TIMEOUT_NANOS;
+            if (until != before || !caching || changes == null) { // the cache has a gap, or the store was replaced
                 recent.clear();
                 recentBytes = 0;
-                from = !remembers ? Long.MAX_VALUE : changes == null ? version : before;
+                from = !caching ? Long.MAX_VALUE : changes == null ? version : before;
             }
             until = version;
             for (KeyChange change : Objects.requireNonNullElse(changes, List.<KeyChange>of())) {
                 recent.add(change);
                 recentBytes += change.bytes();
             }
-            while (recentBytes > MOST_BYTES) {
+            while (recentBytes > MAX_CACHE_BYTES) {
                 KeyChange oldest = recent.remove();
                 recentBytes -= oldest.bytes();
                 from = oldest.place();
@@ -418,7 +426,7 @@ public final class ReplicaChanges {
         all.forEach(Runnable::run);
     }
 
-    /** To be called now and then. */
+    /** Call periodically. */
     void tidy() {
         readers.tidy();
     }

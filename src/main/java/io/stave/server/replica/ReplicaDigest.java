@@ -3,8 +3,8 @@ package io.stave.server.replica;
 import io.stave.CorruptionException;
 import io.stave.Entry;
 import io.stave.Snapshot;
-import io.stave.server.replica.codec.StoredForm;
-import io.stave.server.service.Key;
+import io.stave.server.replica.codec.ValueCodec;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Slots;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -12,20 +12,20 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.function.LongConsumer;
 
-/** The digest of a replica's data: those that have applied the same entries have the same. */
+/** A checksum of a replica's data, equal on replicas that have applied the same entries. */
 public final class ReplicaDigest {
 
     private ReplicaDigest() {}
 
     /**
-     * Computes it from all that the disk returns. Reads the segments from their first byte to their last; as their
-     * order differs from replica to replica, the digest is the sum of those of all entries.
+     * Computes the digest with a sequential scan of all segments. Since their order differs between replicas, it is the
+     * sum of the digests of all entries.
      *
-     * <p>What belongs to other groups does not count: each node deletes that when it has time.
+     * <p>Keys of other shards are excluded, because each node deletes them at its own pace.
      *
-     * @param pace is told of each entry how many bytes it has, and may wait
-     * @return how far the log was applied, and the digest in hexadecimal digits
-     * @throws CorruptionException if something does not verify
+     * @param pace receives the size of each entry, and may block to throttle the scan
+     * @return the applied index and the digest in hexadecimal
+     * @throws CorruptionException if a record is corrupt
      */
     public static String of(Snapshot snapshot, LongConsumer pace) {
         MessageDigest digest;
@@ -35,17 +35,17 @@ public final class ReplicaDigest {
             throw new IllegalStateException("every JDK has SHA-256", e);
         }
         byte[] range = snapshot.get(Slots.KEY.stored());
-        Slots slots = Slots.of(range == null ? null : StoredForm.decode(ByteBuffer.wrap(range), 0));
+        Slots slots = Slots.of(range == null ? null : ValueCodec.decode(ByteBuffer.wrap(range), 0));
         long index = 0;
         long[] sums = new long[digest.getDigestLength() / Long.BYTES];
         try (Snapshot.Cursor<Entry> entries = snapshot.entries()) {
             while (entries.hasNext()) {
                 Entry entry = entries.next();
-                if (Key.ofStored(entry.key()).equals(ReplicaState.APPLIED)) {
+                if (NamespacedKey.ofStored(entry.key()).equals(ReplicaState.APPLIED)) {
                     index = ByteBuffer.wrap(entry.value()).getLong(1);
                     continue;
                 }
-                if (!slots.equals(Slots.ALL) && !slots.has(LongValues.owner(entry, snapshot))) {
+                if (!slots.equals(Slots.ALL) && !slots.has(ChunkedValues.owner(entry, snapshot))) {
                     continue;
                 }
                 digest.update(ByteBuffer.allocate(Integer.BYTES)

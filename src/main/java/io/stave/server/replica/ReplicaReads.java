@@ -7,15 +7,15 @@ import io.stave.Snapshot;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreHealth;
-import io.stave.server.replica.codec.StoredForm;
+import io.stave.server.replica.codec.ValueCodec;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
 import io.stave.server.service.HandOff;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Download;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Slots;
@@ -34,72 +34,69 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The reading half of a {@link Replica}, and what tidies up behind it; any thread may call it. */
+/** The read and cleanup operations of a {@link Replica}. Thread-safe. */
 abstract class ReplicaReads {
 
-    private static final Usage UNLIMITED = new Usage(Map.of());
+    private static final QuotaUsage UNLIMITED = new QuotaUsage(Map.of());
 
-    final Log log;
-    final LongValues longValues;
+    final TransactionLog log;
+    final ChunkedValues longValues;
 
-    /**
-     * Held to write by whoever brings a batch to the store, to read by who needs several keys as they were together.
-     */
+    /** Write-locked to commit a batch, and read-locked for a consistent read of several keys. */
     final ReadWriteLock batches = new ReentrantReadWriteLock();
 
-    /** The store was found to have nothing beside these slots; null if nobody has looked. */
+    /** The slots outside which the store is known to hold no keys, or null if unknown. */
     private volatile @Nullable Slots cleaned;
 
-    ReplicaReads(Log log, Executor workers) {
+    ReplicaReads(TransactionLog log, Executor workers) {
         this.log = log;
-        this.longValues = new LongValues(this::store, log, workers);
+        this.longValues = new ChunkedValues(this::store, log, workers);
     }
 
-    /** The store as it is now; it may be another one later. */
+    /** The current store, which may be replaced later. */
     abstract Stave store();
 
-    /** {@return how far it is, and whose keys it has} */
+    /** {@return the applied position and the owned slots} */
     public abstract ReplicaState state();
 
-    /** The store was opened, and may have what was given away. */
+    /** Called after opening the store, which may still hold keys that have moved away. */
     void opened() {
         cleaned = slots().equals(Slots.ALL) ? slots() : null;
     }
 
-    /** {@return the slots whose keys it has} */
+    /** {@return the slots that this replica owns} */
     public Slots slots() {
         return state().slots();
     }
 
-    /** {@return the time of the log at that entry, in milliseconds} */
+    /** {@return the log time of the last applied entry, in milliseconds} */
     public long time() {
         return state().time();
     }
 
     /**
-     * {@return what is to be done for a node that takes a write alone, with how far it knows the log} If another shard
-     * has got the key, the node may have missed all that came since: as that one's log has a time of its own, all
-     * counts as unknown.
+     * {@return the hand-off for a write accepted without a leader, with this replica's log position} If the key has
+     * moved to another shard, whose log has its own time, all writes there count as unseen.
      */
     public HandOff handOff(Command write, long taken) {
         ReplicaState known = state();
         return slots().has(write.key())
                 ? new HandOff(write, taken, known.time(), known.version())
-                : new HandOff(write, taken, known.time() - HandOff.REMEMBERED_MILLIS / 2, 0);
+                : new HandOff(write, taken, known.time() - HandOff.DELETE_RETENTION_MILLIS / 2, 0);
     }
 
     static ServiceException moved() {
-        return new ServiceException(Reason.MOVED, "another shard has these keys by now; nothing was done");
+        return new ServiceException(Reason.MOVED, "these keys have moved to another shard; nothing was done");
     }
 
-    /** To be called after reading, for what moved away is deleted after that. */
+    /** Call after reading, since moved keys are deleted only after the slots have changed. */
     private void require(boolean isHere) {
         if (!isHere) {
             throw moved();
         }
     }
 
-    /** Refuses to answer if it has other slots. */
+    /** Throws unless the replica owns exactly these slots. */
     void requireSlots(Slots wanted) {
         require(slots().equals(wanted));
     }
@@ -112,64 +109,65 @@ abstract class ReplicaReads {
         }
     }
 
-    /** {@return the groups that have got slots of this one, and may still have to be made from its data} */
-    public List<Offspring> offspring() {
+    /** {@return the child shards whose replicas may still have to be created from this data} */
+    public List<ChildShard> offspring() {
         return read(() -> offspring(store()));
     }
 
-    static List<Offspring> offspring(Stave store) {
-        byte[] prefix = Key.ofServers(Offspring.PREFIX).stored();
-        List<Offspring> all = new ArrayList<>();
+    static List<ChildShard> offspring(Stave store) {
+        byte[] prefix = NamespacedKey.clusterRecord(ChildShard.PREFIX).stored();
+        List<ChildShard> all = new ArrayList<>();
         try (Range.Cursor<Entry> records = store.prefix(prefix).entries()) {
             while (records.hasNext()) {
                 Entry record = records.next();
                 String group = new String(
                         record.key(), prefix.length, record.key().length - prefix.length, StandardCharsets.US_ASCII);
-                all.add(Offspring.decode(
-                        Integer.parseInt(group), StoredForm.decode(ByteBuffer.wrap(record.value()), record.version())));
+                all.add(ChildShard.decode(
+                        Integer.parseInt(group), ValueCodec.decode(ByteBuffer.wrap(record.value()), record.version())));
             }
         }
         return all;
     }
 
     /**
-     * {@return what lets the next keys expire at their time of day again, if it is so late in the log}
+     * {@return the next batch of absolute expiry corrections, at a given log time}
      *
-     * @param after {@link Due#beginning}, or what {@link Due.Corrections#last} was before
+     * @param after {@link WallClockExpiry#beginning}, or the previous {@link WallClockExpiry.Corrections#last}
      */
-    public Due.Corrections correct(long ofLog, byte[] after) {
+    public WallClockExpiry.Corrections correct(long ofLog, byte[] after) {
         return read(() -> {
-            Due.Corrections next = Due.next(store(), after, state().times(ofLog));
-            return new Due.Corrections(
+            WallClockExpiry.Corrections next = WallClockExpiry.next(store(), after, state().times(ofLog));
+            return new WallClockExpiry.Corrections(
                     next.changes().stream().filter(slots()::has).toList(), next.last());
         });
     }
 
-    /** {@return the same for the keys of some records, which {@link Due#remember} has put} */
+    /** {@return the corrections for the records written by {@link WallClockExpiry#remember}} */
     public List<Transaction> correct(long ofLog, Transaction remembered) {
-        return read(() -> Due.corrections(store(), remembered, state().times(ofLog)));
+        return read(() -> WallClockExpiry.corrections(store(), remembered, state().times(ofLog)));
     }
 
-    /** {@return the value of a key as it is on this node, or null} */
-    public @Nullable Value get(Key key) {
+    /** {@return the local value of a key, or null} */
+    public @Nullable Value get(NamespacedKey key) {
         return read(() -> {
-            Value value = Round.read(store(), key);
+            Value value = ApplyBatch.read(store(), key);
             require(slots().has(key));
             return value == null ? null : value.ahead(state().behind());
         });
     }
 
     /**
-     * Carries out a transaction that {@linkplain Transaction#onlyReads only reads}, on one state of this node's data.
+     * Executes a {@linkplain Transaction#onlyReads read-only} transaction on a consistent view of the local data.
      *
-     * @param now what time it is for expiries, by the clock of the log, if that is later than its last entry
+     * @param now the log time to use for expiry, if it is later than the last entry
      */
     public Outcome get(Transaction reads, long now) {
         return read(() -> {
             batches.readLock().lock();
             try {
                 long later = Math.max(time(), now);
-                Outcome outcome = new LocalRound(store(), UNLIMITED, later, 0).apply(reads.at(state().times(later)));
+                Outcome outcome =
+                        new LocalApplyBatch(store(), UNLIMITED, later, 0).apply(reads.at(state().times(later)));
                 require(slots().has(reads));
                 return outcome.ahead(state().behind(), reads.commands());
             } finally {
@@ -179,13 +177,13 @@ abstract class ReplicaReads {
     }
 
     /**
-     * Lists keys, as {@link KeyValueService#list}.
+     * Lists keys like {@link KeyValueService#list}.
      *
-     * @param wanted the slots that the caller takes to be here; where they are not, this is refused
+     * @param wanted the slots that the caller expects this replica to own; the call fails otherwise
      */
     public Page list(
             Slots wanted, Namespace namespace, byte[] prefix, byte @Nullable [] after, int limit, boolean values) {
-        return read(wanted, () -> Listing.page(store(), wanted, namespace, prefix, after, limit, values)
+        return read(wanted, () -> KeyScans.page(store(), wanted, namespace, prefix, after, limit, values)
                 .ahead(state().behind()));
     }
 
@@ -198,44 +196,46 @@ abstract class ReplicaReads {
         });
     }
 
-    /** Counts keys, as {@link KeyValueService#count}; likewise. */
+    /** Counts keys like {@link KeyValueService#count}, if the replica owns the expected slots. */
     public long count(Slots wanted, Namespace namespace) {
         return read(
                 wanted,
                 () -> wanted.equals(cleaned)
-                        ? Listing.count(store(), namespace)
-                        : Listing.countOneByOne(store(), wanted, namespace));
+                        ? KeyScans.count(store(), namespace)
+                        : KeyScans.countOneByOne(store(), wanted, namespace));
     }
 
-    /** Lists namespaces, as {@link KeyValueService#namespaces}; likewise. */
+    /** Lists namespaces like {@link KeyValueService#namespaces}, if the replica owns the expected slots. */
     public List<Namespace> namespaces(Slots wanted) {
-        return read(wanted, () -> Listing.namespaces(store(), wanted));
-    }
-
-    /** Deletes keys through the log and waits for that, as {@link KeyValueService#clear}; likewise. */
-    public long clear(Slots wanted, Namespace namespace) {
-        require(slots().equals(wanted));
-        return Listing.clear(store(), wanted, namespace, log);
+        return read(wanted, () -> KeyScans.namespaces(store(), wanted));
     }
 
     /**
-     * Reads a piece of a long value on this thread. A worker must not wait for {@link Download#read}, which another one
-     * carries out: if all of them waited, none would be left for that.
+     * Deletes keys through the log like {@link KeyValueService#clear}, if the replica owns the expected slots. Blocks.
      */
-    public byte[] piece(Value value, long position, int length) {
+    public long clear(Slots wanted, Namespace namespace) {
+        require(slots().equals(wanted));
+        return KeyScans.clear(store(), wanted, namespace, log);
+    }
+
+    /**
+     * Reads part of a chunked value on the calling thread. Workers must use this: waiting for {@link Download#read},
+     * which needs another worker, could deadlock the pool.
+     */
+    public byte[] readChunk(Value value, long position, int length) {
         return read(() -> longValues.read(value, position, length));
     }
 
-    /** Begins to read a long value, as {@link KeyValueService#open}. */
+    /** Opens a chunked value, like {@link KeyValueService#open}. */
     public Download open(Value value) {
         return longValues.open(value);
     }
 
     /**
-     * Deletes from this node's disk what it has of slots that were given away, unless a new group may still have to be
-     * made from it. Takes a while if there is much.
+     * Deletes the local keys of slots that have moved away, unless a child shard may still need them. This may take a
+     * while.
      *
-     * @param pause called after some hundred keys
+     * @param pause called after each batch
      */
     public void deleteForeign(Runnable pause) {
         Slots own = slots();
@@ -243,41 +243,41 @@ abstract class ReplicaReads {
             return;
         }
         read(() -> {
-            Listing.deleteOthers(store(), own, pause);
-            longValues.deleteOthers(own);
+            KeyScans.deleteOutside(store(), own, pause);
+            longValues.deleteOutside(own);
             return null;
         });
         cleaned = own;
     }
 
-    /** Frees chunks that nobody has used or added since the last call. For one node, at intervals of minutes. */
+    /**
+     * Frees chunks that have been neither used nor extended since the last call. Call on one node, every few minutes.
+     */
     public void collect() {
         longValues.collect();
     }
 
-    /** Takes a checkpoint, as {@link Stave#checkpoint}, in a directory that is kept for this. */
+    /** Takes a checkpoint like {@link Stave#checkpoint}, in a dedicated directory. */
     public CheckpointReport checkpoint(Path into) {
-        return read(() -> KeptCheckpoint.take(store(), into));
+        return read(() -> RollingCheckpoint.take(store(), into));
     }
 
-    /** {@return the data as it is now, and stays there; to be closed} */
+    /** {@return a snapshot of the data, which the caller must close} */
     public Snapshot snapshot() {
         return read(() -> store().snapshot());
     }
 
-    /** {@return {@link ReplicaDigest#of} the data as it is now} */
+    /** {@return the {@linkplain ReplicaDigest#of digest} of the current data} */
     public String digest() {
         try (Snapshot snapshot = snapshot()) {
             return ReplicaDigest.of(snapshot, bytes -> {});
         }
     }
 
-    /** {@return how the store is} */
     public StoreHealth health() {
         return store().health();
     }
 
-    /** {@return figures of the store} */
     public Stats stats() {
         return read(() -> store().stats());
     }

@@ -8,15 +8,15 @@ import io.stave.Options;
 import io.stave.Range;
 import io.stave.Stave;
 import io.stave.WriteOptions;
-import io.stave.server.replica.codec.StoredForm;
+import io.stave.server.replica.codec.ValueCodec;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.RaiseVersions;
-import io.stave.server.service.Key;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.ExpiryTimeBase;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
@@ -27,80 +27,81 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * What the store of a {@link Replica} says of it, and how others begin with its data.
+ * The metadata of a {@link Replica}, as kept in its store, and the operations that seed a replica from existing data.
  *
- * @param index of the last entry of the log that is in the store; 0 if there is none
- * @param time of that entry, in milliseconds since 1970
- * @param slots whose keys the replica has
- * @param epoch how often the cluster had gone on without lost nodes when it gave the last version that is here
- * @param behind by how many milliseconds the time of the log is behind the time of day, as the nodes have agreed
- * @param followed until when deletes are noted for those who follow the changes, by the time of the log
+ * @param index the index of the last applied entry, or 0
+ * @param time that entry's log time, in epoch milliseconds
+ * @param slots the slots that the replica owns
+ * @param epoch the number of cluster recoveries before the last version was assigned
+ * @param behind the agreed number of milliseconds by which log time lags the wall clock
+ * @param followed the log time until which deletes are recorded for the change feed
  */
 public record ReplicaState(long index, long time, Slots slots, long epoch, long behind, long followed) {
 
-    /** How far the log is applied: form (1), index of the last entry (8), its time (8). */
-    static final Key APPLIED = Key.ofService(Key.SERVICE, "applied".getBytes(StandardCharsets.US_ASCII));
+    /** The record of the applied position: format (1), index of the last entry (8), its time (8). */
+    static final NamespacedKey APPLIED =
+            NamespacedKey.internal(NamespacedKey.SERVICE, "applied".getBytes(StandardCharsets.US_ASCII));
 
-    private static final byte FORM = 1;
+    private static final byte FORMAT = 1;
     private static final int APPLIED_LENGTH = 1 + 8 + 8;
 
     static final ReplicaState NONE = new ReplicaState(0, 0, Slots.ALL, 0, 0, 0);
 
     /**
-     * Reads it; its index is 0 if the store is no replica's.
+     * Reads the state. Its index is 0 if the store does not belong to a replica.
      *
-     * @throws ServiceException if a later release has written it
+     * @throws ServiceException if a newer release wrote it
      */
     public static ReplicaState of(Stave store) {
         byte[] applied = store.get(APPLIED.stored());
         if (applied == null) {
             return NONE;
         }
-        if (applied[0] != FORM) {
+        if (applied[0] != FORMAT) {
             throw new ServiceException(Reason.DAMAGED, "the data of a replica was written by a newer release");
         }
         ByteBuffer fields = ByteBuffer.wrap(applied);
         return new ReplicaState(
                 fields.getLong(1),
                 fields.getLong(1 + Long.BYTES),
-                Slots.of(Round.read(store, Slots.KEY)),
-                Value.number(Round.read(store, RaiseVersions.KEY)),
-                Value.number(Round.read(store, Times.BEHIND)),
+                Slots.of(ApplyBatch.read(store, Slots.KEY)),
+                Value.number(ApplyBatch.read(store, RaiseVersions.KEY)),
+                Value.number(ApplyBatch.read(store, ExpiryTimeBase.BEHIND)),
                 ReplicaChanges.markedUntil(store));
     }
 
     static boolean isChangedBy(Command command) {
         return command instanceof Command.Divide
                 || command instanceof RaiseVersions
-                || command.key().equals(Times.BEHIND)
+                || command.key().equals(ExpiryTimeBase.BEHIND)
                 || ReplicaChanges.isMark(command.key());
     }
 
-    /** The record {@link #APPLIED}. */
+    /** Encodes the {@link #APPLIED} record. */
     byte[] applied() {
         return ByteBuffer.allocate(APPLIED_LENGTH)
-                .put(FORM)
+                .put(FORMAT)
                 .putLong(index)
                 .putLong(time)
                 .array();
     }
 
-    /** The same behind another entry. */
+    /** Returns this state at a later entry. */
     ReplicaState at(long next, long now) {
         return new ReplicaState(next, now, slots, epoch, behind, followed);
     }
 
-    /** {@return whether deletes are noted, if it is so late in the log} */
+    /** {@return whether deletes are recorded at this log time} */
     boolean isFollowed(long ofLog) {
         return ofLog < followed;
     }
 
-    /** {@return how the log has times that somebody gives, if it is so late there} */
-    public Times times(long ofLog) {
-        return new Times(ofLog, behind);
+    /** {@return the converter of client expiries at this log time} */
+    public ExpiryTimeBase times(long ofLog) {
+        return new ExpiryTimeBase(ofLog, behind);
     }
 
-    /** {@return a time of the log as the time of day, in milliseconds since 1970} */
+    /** {@return a log time as wall-clock time, in epoch milliseconds} */
     public long timeOfDay(long ofLog) {
         return ofLog + behind;
     }
@@ -110,42 +111,41 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
         return outcome.ahead(behind, transaction.commands());
     }
 
-    /** {@return the highest version that the entries up to the last one have} */
+    /** {@return the highest version of the applied entries} */
     public long version() {
         return version(epoch, index);
     }
 
-    /** {@return the same of a log whose cluster has gone on so often without lost nodes} */
+    /** {@return the version of a log index in an epoch} */
     public static long version(long epoch, long index) {
         return epoch * RaiseVersions.GAP + index;
     }
 
     /**
-     * Behind which version those go on who begin with the data: far above, for the others may have gone on too; 0 if it
-     * is no replica's.
+     * The version after which a successor of this data continues, or 0 if it is not a replica's. It leaves a large gap,
+     * since the original cluster may have continued too.
      */
     long inherited() {
         return index == 0 ? 0 : version() + RaiseVersions.GAP;
     }
 
     /**
-     * Makes a replica of the store of a service that ran on one machine, or of the backup of another replica; the log
-     * goes on behind it.
+     * Turns a standalone server's store, or a backup of another replica, into a replica whose log starts after it.
      *
-     * @param nodes records about the nodes of the other cluster, which say nothing of the new one
-     * @return the index at which the data is, 0 if there is none: as high as the highest version that was given to
-     *     anybody, for versions never go back
+     * @param nodes the old cluster's membership records, which are deleted
+     * @return the data's log index, or 0 if it is empty. It is at least the highest version ever assigned, since
+     *     versions never decrease
      */
-    public static long adopt(Path directory, Key... nodes) {
+    public static long adopt(Path directory, NamespacedKey... nodes) {
         try (Stave store = Stave.open(directory)) {
             long inherited = of(store).inherited();
             if (inherited > 0) {
-                for (Key record : nodes) {
+                for (NamespacedKey record : nodes) {
                     long unused = store.delete(record.stored());
                 }
                 ReplicaChanges.forget(store);
-                long unused = store.delete(RaiseVersions.KEY.stored()); // The new log begins with the version.
-                return inherited + store.stats().lastVersion(); // A server on its own may have gone on with it.
+                long unused = store.delete(RaiseVersions.KEY.stored()); // The new log's index includes the epoch.
+                return inherited + store.stats().lastVersion(); // A standalone server may have written to it since.
             }
             long last = store.stats().lastVersion();
             if (last > 0) {
@@ -158,11 +158,11 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
     }
 
     /**
-     * Makes a copy of the data of a group that of a new one, which has got some of its slots.
+     * Turns a copy of a parent shard's data into the data of its child.
      *
-     * @param directory a store that nobody uses
+     * @param directory a store that is not in use
      */
-    public static void inherit(Path directory, Offspring offspring) {
+    public static void inherit(Path directory, ChildShard offspring) {
         InstantSource then = InstantSource.fixed(Instant.ofEpochMilli(offspring.time()));
         try (Stave store = Stave.open(
                 directory, Options.defaults().durability(Durability.OS).clock(then))) {
@@ -170,15 +170,15 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
         }
     }
 
-    /** Likewise, where the clock of the store says when the group was made. */
-    public static void inherit(Stave store, Offspring offspring) {
+    /** Does the same for an open store, whose clock must show the time of the split. */
+    public static void inherit(Stave store, ChildShard offspring) {
         Batch changes = new Batch();
-        // What has changed since is another group's: all copies have to begin alike, whenever they were made.
+        // Drop what the parent wrote after the split: all copies must start identical, whenever they were made.
         try (Range.Cursor<Entry> records =
-                store.prefix(new byte[] {Key.IDEMPOTENCY}).entries()) {
+                store.prefix(new byte[] {NamespacedKey.IDEMPOTENCY}).entries()) {
             while (records.hasNext()) {
                 Entry record = records.next();
-                if (StoredForm.decode(ByteBuffer.wrap(record.value()), record.version())
+                if (ValueCodec.decode(ByteBuffer.wrap(record.value()), record.version())
                                 .version()
                         > offspring.version()) {
                     changes.delete(record.key());
@@ -186,10 +186,10 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
             }
         }
         try (Range.Cursor<Entry> records =
-                store.prefix(new byte[] {Key.SERVICE}).entries()) {
+                store.prefix(new byte[] {NamespacedKey.SERVICE}).entries()) {
             while (records.hasNext()) {
                 Entry record = records.next();
-                if (!ReplicaChanges.isMark(record, offspring.version())) { // Its changes are followed as before.
+                if (!ReplicaChanges.isMark(record, offspring.version())) { // Marks keep the change feed going.
                     changes.delete(record.key());
                 }
             }
@@ -197,22 +197,22 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
         put(Slots.KEY, offspring.slots().encode(), offspring, changes);
         // Without the epoch its first leader would raise the versions again, to those of the next recovery.
         put(RaiseVersions.KEY, offspring.epoch(), offspring, changes);
-        put(Times.BEHIND, offspring.behind(), offspring, changes);
+        put(ExpiryTimeBase.BEHIND, offspring.behind(), offspring, changes);
         changes.put(
                 APPLIED.stored(), NONE.at(offspring.index(), offspring.time()).applied());
         BatchResult unused = store.apply(changes);
         store.sync();
     }
 
-    private static void put(Key key, long number, Offspring offspring, Batch changes) {
-        if (number != 0) { // Replicas of the first release begin without the record.
+    private static void put(NamespacedKey key, long number, ChildShard offspring, Batch changes) {
+        if (number != 0) { // Replicas of the first release start without the record.
             put(key, ByteBuffer.allocate(Long.BYTES).putLong(number).array(), offspring, changes);
         }
     }
 
-    private static void put(Key key, byte[] bytes, Offspring offspring, Batch changes) {
-        ByteBuffer encoded = ByteBuffer.allocate(StoredForm.MAX_OVERHEAD + bytes.length);
-        StoredForm.encode(Value.of(bytes, null, offspring.time(), Value.NEVER, 0), offspring.version(), encoded);
+    private static void put(NamespacedKey key, byte[] bytes, ChildShard offspring, Batch changes) {
+        ByteBuffer encoded = ByteBuffer.allocate(ValueCodec.MAX_OVERHEAD + bytes.length);
+        ValueCodec.encode(Value.of(bytes, null, offspring.time(), Value.NEVER, 0), offspring.version(), encoded);
         changes.put(ByteBuffer.wrap(key.stored()), encoded.flip(), WriteOptions.defaults());
     }
 }

@@ -3,10 +3,10 @@ package io.stave.server.replica;
 import io.stave.Change;
 import io.stave.Changes;
 import io.stave.Stave;
-import io.stave.server.replica.codec.StoredForm;
+import io.stave.server.replica.codec.ValueCodec;
 import io.stave.server.replica.feed.KeyChange;
 import io.stave.server.replica.feed.Watchers;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
@@ -16,8 +16,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the changes of a replica from its disk, in the order of the log: the values that were put, and what the log had
- * noted of deletes and of values that expire. Not thread-safe.
+ * Reads a replica's changes from disk in log order, merging stored puts with the notes of deletes and expiring values.
+ * Not thread-safe.
  */
 final class StoredChanges {
 
@@ -26,36 +26,35 @@ final class StoredChanges {
     private final Changes.Cursor puts;
     private final Changes.Cursor notes;
 
-    /** Up to this version of the log all is known. */
+    /** All changes up to this log version have been returned. */
     private long reached;
 
     private @Nullable Found put;
     private @Nullable Found note;
 
     /**
-     * A change, and the sequence of the record that says so.
+     * A change and the store sequence of its record.
      *
-     * @param from when it takes place: the note of a value that expires stands for a delete from then on
+     * @param from when it takes effect: the note of an expiring value counts as a delete from that time on
      */
     private record Found(long sequence, KeyChange change, long from) {}
 
     /**
-     * Begins behind a version of the log.
+     * Starts after a log version.
      *
-     * @param slots of the replica. A new shard also has what the one it came from wrote next, under versions of that
-     *     one
-     * @param prefix what the keys begin with in the store
-     * @param sequence of the store, behind which everything newer is
+     * @param slots the replica's slots. A child shard also holds its parent's later writes, under the parent's versions
+     * @param prefix the prefix of the stored keys
+     * @param sequence the store sequence after which all newer changes are found
      */
     StoredChanges(Stave store, Slots slots, byte[] prefix, long version, long sequence) {
         this.store = store;
         this.slots = slots;
         this.puts = store.changes(prefix).putsOnly().after(sequence);
-        this.notes = store.changes(Key.lastWrites(prefix)).putsOnly().after(sequence);
+        this.notes = store.changes(NamespacedKey.lastWrites(prefix)).putsOnly().after(sequence);
         this.reached = version;
     }
 
-    /** Whether the replica still has the store that this reads. */
+    /** Whether this reads the replica's current store. */
     boolean isOf(Stave present) {
         return store == present;
     }
@@ -65,10 +64,10 @@ final class StoredChanges {
     }
 
     /**
-     * Reads some changes, and more than {@code limit} only if they have one version.
+     * Reads up to {@code limit} changes, and more only to finish the last version.
      *
-     * @param applied everything up to this version of the log is in the store, and forced
-     * @param now tells the time of the log, which goes on meanwhile
+     * @param applied the log version up to which everything is in the store and synced
+     * @param now supplies the log time, which keeps advancing
      */
     void next(int limit, long applied, LongSupplier now, List<KeyChange> into) {
         long last = reached;
@@ -76,19 +75,19 @@ final class StoredChanges {
         while (true) {
             put = put == null ? nextPut() : put;
             note = note == null ? nextNote() : note;
-            // By the store's sequence, for the log has one version for all of a transaction.
+            // Order by store sequence, because all writes of a transaction share one log version.
             boolean isPut = note == null || put != null && put.sequence < note.sequence;
             Found found = isPut ? put : note;
             if (found == null || found.change.place() > applied) {
                 reached = Math.max(reached, applied);
                 return;
             }
-            // Not sooner than at its turn: until then a merge may have dropped the value.
+            // Check expiry as late as possible: a merge may have dropped the value in the meantime.
             if (found.from > now.getAsLong()) {
                 note = null;
                 continue;
             }
-            if ((into.size() >= limit || bytes > Watchers.MOST_BYTES) && found.change.place() > last) {
+            if ((into.size() >= limit || bytes > Watchers.MAX_BYTES) && found.change.place() > last) {
                 reached = last;
                 return;
             }
@@ -105,10 +104,10 @@ final class StoredChanges {
 
     private @Nullable Found nextPut() {
         for (Change change = puts.next(Duration.ZERO); change != null; change = puts.next(Duration.ZERO)) {
-            Key key = Key.ofStored(change.key());
+            NamespacedKey key = NamespacedKey.ofStored(change.key());
             byte[] stored = change.value();
-            if (stored != null && !key.isOfService() && slots.has(key)) { // without a value there is a newer one
-                Value value = StoredForm.decode(ByteBuffer.wrap(stored), change.version());
+            if (stored != null && !key.isInternal() && slots.has(key)) { // no value means that it was superseded
+                Value value = ValueCodec.decode(ByteBuffer.wrap(stored), change.version());
                 if (value.version() > reached) {
                     return new Found(
                             change.version(),
@@ -123,13 +122,13 @@ final class StoredChanges {
     private @Nullable Found nextNote() {
         for (Change change = notes.next(Duration.ZERO); change != null; change = notes.next(Duration.ZERO)) {
             byte[] stored = change.value();
-            if (stored != null && slots.has(Key.ofStored(change.key()).subject())) {
-                Value value = StoredForm.decode(ByteBuffer.wrap(stored), change.version());
+            if (stored != null && slots.has(NamespacedKey.ofStored(change.key()).subject())) {
+                Value value = ValueCodec.decode(ByteBuffer.wrap(stored), change.version());
                 long from = value.bytes().length == 0
                         ? 0
                         : ByteBuffer.wrap(value.bytes()).getLong();
                 if (value.version() > reached && (value.bytes().length == 0 || from != Value.NEVER)) {
-                    Key key = Key.ofStored(change.key()).subject();
+                    NamespacedKey key = NamespacedKey.ofStored(change.key()).subject();
                     return new Found(
                             change.version(),
                             new KeyChange(key, value.version(), value.version(), true, Value.NEVER),
@@ -140,7 +139,7 @@ final class StoredChanges {
         return null;
     }
 
-    /** What a note says of a key that was written: when it is absent, unless it is written again. */
+    /** The payload of a note: when the key becomes absent unless it is written again. */
     static byte[] absentFrom(@Nullable Value written) {
         return written == null
                 ? new byte[0]

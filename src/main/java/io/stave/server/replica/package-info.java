@@ -1,6 +1,6 @@
 /**
- * Applies transactions to a store, in the order of a log: {@link io.stave.server.replica.Replica}. Their commands are
- * in {@link io.stave.server.service}.
+ * The state machine that applies transactions to a store in log order: {@link io.stave.server.replica.Replica}. The
+ * commands are defined in {@link io.stave.server.service}.
  */
 @NullMarked
 package io.stave.server.replica;

@@ -1,12 +1,12 @@
 package io.stave.server.run;
 
+import io.stave.server.backup.BackupCreator;
 import io.stave.server.backup.BackupException;
 import io.stave.server.backup.BackupException.Reason;
+import io.stave.server.backup.BackupSource;
 import io.stave.server.backup.Checkpoint;
-import io.stave.server.backup.Node;
-import io.stave.server.backup.Progress;
+import io.stave.server.backup.ProgressCallback;
 import io.stave.server.backup.Repository;
-import io.stave.server.backup.Upload;
 import io.stave.server.runtime.DaemonThreads;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -29,8 +29,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has a running server take a checkpoint, or make a backup if its data is spread over a cluster, for whoever may write
- * in its directory: a socket there, which needs no port, no certificate and no token. Each connection is one request.
+ * A Unix socket in the server's directory through which the CLI requests a checkpoint or, from a sharded cluster, a
+ * backup. Access is controlled by file permissions, so it needs no port, certificate or token. Each connection carries
+ * one request.
  */
 public final class CheckpointSocket implements AutoCloseable {
 
@@ -38,34 +39,34 @@ public final class CheckpointSocket implements AutoCloseable {
 
     private static final String NAME = "backup.socket";
 
-    // The requests.
+    // The request types.
     private static final String CHECKPOINT = "checkpoint";
     private static final String IS_SPREAD = "is-spread";
     private static final String BACKUP = "backup";
 
-    private static final long PAUSE_NANOS = 10_000_000;
+    private static final long ACCEPT_RETRY_NANOS = 10_000_000;
 
-    /** In bytes; macOS takes the fewest, 104 with a zero at the end. */
-    private static final int LONGEST_PATH = 100;
+    /** macOS has the lowest limit: 104 bytes including the terminating zero. */
+    private static final int MAX_PATH_BYTES = 100;
 
-    /** Ends the numbers that say how far a backup has come. */
+    /** Terminates the progress reports of a backup. */
     private static final long DONE = -1;
 
     private final Path path;
     private final ServerSocketChannel channel;
-    private final Node node;
+    private final BackupSource node;
 
-    private CheckpointSocket(Path path, ServerSocketChannel channel, Node node) {
+    private CheckpointSocket(Path path, ServerSocketChannel channel, BackupSource node) {
         this.path = path;
         this.channel = channel;
         this.node = node;
     }
 
-    /** Listens in a server's directory; null if there can be no socket there, which the log says. */
-    static @Nullable CheckpointSocket listen(Path data, Node node) {
+    /** Listens in a server's directory. Logs the reason and returns null if no socket can be created there. */
+    static @Nullable CheckpointSocket listen(Path data, BackupSource node) {
         Path path = data.resolve(NAME);
         try {
-            boolean unused = Files.deleteIfExists(path); // of a server that was killed
+            boolean unused = Files.deleteIfExists(path); // left by a killed server
             ServerSocketChannel channel = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
             try {
                 var unusedToo = at(path, channel::bind);
@@ -80,25 +81,25 @@ public final class CheckpointSocket implements AutoCloseable {
         } catch (IOException | RuntimeException e) {
             LOG.log(
                     Level.INFO,
-                    "'stave backup create' does not work here, for " + path + " cannot be a socket: " + e.getMessage());
+                    "'stave backup create' is unavailable because " + path + " cannot be a socket: " + e.getMessage());
             return null;
         }
     }
 
-    /** What is done with the address of a socket. */
+    /** An operation on a socket address. */
     private interface Use<T> {
         T with(UnixDomainSocketAddress address) throws IOException;
     }
 
-    /** Uses a socket by its path. Systems take some hundred bytes for that; a longer one is reached by a short link. */
+    /** Runs an operation on a socket path. Paths over the system's limit are reached through a short symbolic link. */
     private static <T> T at(Path path, Use<T> use) throws IOException {
-        if (path.toString().getBytes(StandardCharsets.UTF_8).length <= LONGEST_PATH) {
+        if (path.toString().getBytes(StandardCharsets.UTF_8).length <= MAX_PATH_BYTES) {
             return use.with(UnixDomainSocketAddress.of(path));
         }
         Path directory = Files.createTempDirectory("stave");
         Path link = directory.resolve("data");
         try {
-            Path data = Objects.requireNonNull(path.toAbsolutePath().getParent(), "it lies in the server's directory");
+            Path data = Objects.requireNonNull(path.toAbsolutePath().getParent(), "it is in the server's directory");
             Path unused = Files.createSymbolicLink(link, data);
             return use.with(UnixDomainSocketAddress.of(link.resolve(NAME)));
         } finally {
@@ -111,33 +112,34 @@ public final class CheckpointSocket implements AutoCloseable {
         while (channel.isOpen()) {
             try {
                 SocketChannel client = channel.accept();
-                // A backup may take hours, and others need not wait for it.
-                DaemonThreads.create("stave-checkpoint-answer", () -> answer(client))
+                // A backup may take hours and must not block other requests.
+                DaemonThreads.create("stave-checkpoint-answer", () -> handle(client))
                         .start();
             } catch (IOException e) {
-                // The client has gone, or the server is about to, or there are too many files open.
-                LockSupport.parkNanos(PAUSE_NANOS);
+                // The client disconnected, the server is stopping, or there are too many open files.
+                LockSupport.parkNanos(ACCEPT_RETRY_NANOS);
             }
         }
     }
 
-    private void answer(SocketChannel client) {
+    private void handle(SocketChannel client) {
         try (DataInputStream in = new DataInputStream(Channels.newInputStream(client));
                 DataOutputStream out = new DataOutputStream(Channels.newOutputStream(client))) {
             switch (in.readUTF()) {
                 case CHECKPOINT -> checkpoint(out);
-                case IS_SPREAD -> out.writeBoolean(node.isSpread());
-                case BACKUP -> back(in.readUTF(), Duration.ofSeconds(in.readLong()), out);
-                default -> out.writeUTF("the server is of another release than this command");
+                case IS_SPREAD -> out.writeBoolean(node.isSharded());
+                case BACKUP -> createBackup(in.readUTF(), Duration.ofSeconds(in.readLong()), out);
+                default -> out.writeUTF("the server runs a different release than this command");
             }
         } catch (IOException e) {
-            // The client has gone.
+            // The client disconnected.
         }
     }
 
-    private void back(String target, Duration keep, DataOutputStream out) throws IOException {
+    private void createBackup(String target, Duration keep, DataOutputStream out) throws IOException {
         try (Repository repository = Repository.open(target, false)) {
-            Upload.Result result = node.back(repository, keep, (done, total) -> tell(out, done, total));
+            BackupCreator.Result result =
+                    node.createBackup(repository, keep, (done, total) -> sendProgress(out, done, total));
             out.writeLong(DONE);
             out.writeUTF("");
             out.writeUTF(result.id());
@@ -149,8 +151,8 @@ public final class CheckpointSocket implements AutoCloseable {
         }
     }
 
-    /** Ends the backup if the client has gone. */
-    private static void tell(DataOutputStream out, long done, long total) {
+    /** Reports progress. Throws, aborting the backup, if the client has disconnected. */
+    private static void sendProgress(DataOutputStream out, long done, long total) {
         try {
             out.writeLong(done);
             out.writeLong(total);
@@ -163,7 +165,7 @@ public final class CheckpointSocket implements AutoCloseable {
         try {
             Checkpoint checkpoint = node.take();
             out.writeUTF("");
-            // The client may know the directory under another name.
+            // Send a relative path, since the client may see the directory under another name.
             out.writeUTF(checkpoint.data().relativize(checkpoint.directory()).toString());
             out.writeLong(checkpoint.version());
             out.writeUTF(checkpoint.server());
@@ -177,26 +179,27 @@ public final class CheckpointSocket implements AutoCloseable {
         T send(DataOutputStream out, DataInputStream in) throws IOException;
     }
 
-    /** Has the server that runs in a directory take a checkpoint. */
-    public static Checkpoint ask(Path data) {
-        return ask(data, (out, in) -> {
+    /** Requests a checkpoint from the server running in a directory. */
+    public static Checkpoint call(Path data) {
+        return call(data, (out, in) -> {
             out.writeUTF(CHECKPOINT);
             requireSuccess(in);
             return new Checkpoint(data, data.resolve(in.readUTF()), in.readLong(), in.readUTF(), in.readUTF());
         });
     }
 
-    /** Asks it whether it can only {@linkplain #back make} the backup itself. */
-    public static boolean isSpread(Path data) {
-        return ask(data, (out, in) -> {
+    /** Asks whether the server must {@linkplain #createBackup create} the backup itself. */
+    public static boolean isSharded(Path data) {
+        return call(data, (out, in) -> {
             out.writeUTF(IS_SPREAD);
             return in.readBoolean();
         });
     }
 
-    /** Has it make a backup. */
-    public static Upload.Result back(Path data, Repository repository, Duration keep, Progress progress) {
-        return ask(data, (out, in) -> {
+    /** Requests a backup from the server. */
+    public static BackupCreator.Result createBackup(
+            Path data, Repository repository, Duration keep, ProgressCallback progress) {
+        return call(data, (out, in) -> {
             out.writeUTF(BACKUP);
             out.writeUTF(repository.address());
             out.writeLong(keep.toSeconds());
@@ -205,7 +208,7 @@ public final class CheckpointSocket implements AutoCloseable {
             }
             requireSuccess(in);
             String id = in.readUTF();
-            return new Upload.Result(id, repository.read(id), in.readInt(), in.readLong());
+            return new BackupCreator.Result(id, repository.read(id), in.readInt(), in.readLong());
         });
     }
 
@@ -216,7 +219,7 @@ public final class CheckpointSocket implements AutoCloseable {
         }
     }
 
-    private static <T> T ask(Path data, Request<T> request) {
+    private static <T> T call(Path data, Request<T> request) {
         try (SocketChannel channel = at(data.resolve(NAME), SocketChannel::open);
                 DataOutputStream out = new DataOutputStream(Channels.newOutputStream(channel));
                 DataInputStream in = new DataInputStream(Channels.newInputStream(channel))) {
@@ -224,8 +227,8 @@ public final class CheckpointSocket implements AutoCloseable {
         } catch (IOException e) {
             throw new BackupException(
                     Reason.NO_CHECKPOINT,
-                    "no server answers in " + data + " (" + e.getMessage()
-                            + "): name the directory of a running one with --data",
+                    "no server responds in " + data + " (" + e.getMessage()
+                            + "): specify a running server's directory with --data",
                     e);
         }
     }
@@ -236,7 +239,7 @@ public final class CheckpointSocket implements AutoCloseable {
             channel.close();
             boolean unused = Files.deleteIfExists(path);
         } catch (IOException e) {
-            // The next server deletes it.
+            // The next start deletes it.
         }
     }
 }

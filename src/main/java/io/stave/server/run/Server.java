@@ -7,27 +7,27 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.util.internal.ThreadExecutorMap;
 import io.stave.Durability;
 import io.stave.StoreHealth;
-import io.stave.server.admission.Connections;
-import io.stave.server.admission.GuardedTransport;
+import io.stave.server.admission.AdmissionTransport;
+import io.stave.server.admission.ConnectionLimiter;
 import io.stave.server.admission.MemoryGuard;
-import io.stave.server.backup.Restoration;
-import io.stave.server.backup.Schedule;
-import io.stave.server.cluster.Founding;
-import io.stave.server.cluster.ReplicatedStore;
+import io.stave.server.backup.BackupRestorer;
+import io.stave.server.backup.BackupScheduler;
+import io.stave.server.cluster.ClusterBootstrap;
+import io.stave.server.cluster.ClusterService;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.http.HttpFrontEnd;
-import io.stave.server.metrics.Requests;
+import io.stave.server.metrics.RequestMetrics;
 import io.stave.server.redis.RedisFrontEnd;
-import io.stave.server.redis.channels.Channels;
+import io.stave.server.redis.channels.PubSubBroker;
 import io.stave.server.redis.commands.RedisCommands;
-import io.stave.server.redis.scripts.Scripts;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.redis.scripts.ScriptEngine;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.KeyValueService;
-import io.stave.server.util.Access;
-import io.stave.server.util.Memory;
-import io.stave.server.util.Quotas;
-import io.stave.server.util.Shared;
-import io.stave.server.util.SharedTokens;
+import io.stave.server.util.AccessControl;
+import io.stave.server.util.MemoryBudget;
+import io.stave.server.util.RateLimits;
+import io.stave.server.util.ServerContext;
+import io.stave.server.util.TokenReplicator;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.Context;
 import io.vertx.core.DeploymentOptions;
@@ -62,15 +62,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running server: one store, and HTTP, gRPC and the Redis protocol on the same event loops. Each event loop has a
- * front end of its own for either.
+ * A running server: one store behind HTTP, gRPC and the Redis protocol. The protocols share the event loops, and each
+ * loop has its own front ends.
  */
 public final class Server implements AutoCloseable {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** Those who watch a process, as Docker does, kill it after 10 seconds; the store has to be closed by then. */
-    private static final Duration DRAIN = Duration.ofSeconds(8);
+    /** Supervisors such as Docker kill a process after 10 seconds, and the store must be closed by then. */
+    private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(8);
 
     private static final int REFRESH_MILLIS = 1_000;
     private static final int KEEP_ALIVE_SECONDS = 60;
@@ -79,48 +79,48 @@ public final class Server implements AutoCloseable {
     private static final int MAX_HEADER_LENGTH = 32 << 10;
 
     /**
-     * How much of its requests a connection may send before they are read. More than one request may, for one that
-     * waits must not hold up the others.
+     * The connection's flow-control window. It exceeds a stream's window, so that a paused request does not block the
+     * others.
      */
     private static final int HTTP2_WINDOW = 1 << 20;
 
     private final Settings settings;
     private final KeyValueService service;
     private final PrometheusMeterRegistry registry;
-    private final Shared shared;
-    private final Scripts scripts = new Scripts();
-    private final Channels channels = new Channels();
-    private final Backups backups;
-    private final Connections connections;
-    private final GuardedTransport transport;
+    private final ServerContext shared;
+    private final ScriptEngine scripts = new ScriptEngine();
+    private final PubSubBroker channels = new PubSubBroker();
+    private final ServerBackups backups;
+    private final ConnectionLimiter connections;
+    private final AdmissionTransport transport;
     private final MemoryGuard guard;
     private final Vertx vertx;
     private final List<HttpServer> https = new CopyOnWriteArrayList<>();
     private final List<NetServer> redises = new CopyOnWriteArrayList<>();
-    private final @Nullable Certificates certificates;
-    private final SharedTokens tokens;
+    private final @Nullable ServerCertificate certificates;
+    private final TokenReplicator tokens;
     private final long refreshing;
     private volatile int httpPort;
     private volatile int redisPort;
 
     /**
-     * Starts a server; it answers when this returns.
+     * Starts a server, which accepts requests when this returns.
      *
-     * @throws StartException if it cannot, with a sentence that says why and what to do
+     * @throws StartException on failure, with a message that says why and what to do
      */
     public static Server start(Settings settings) {
-        Access access;
-        Certificates certificates;
+        AccessControl access;
+        ServerCertificate certificates;
         try {
             Files.createDirectories(settings.data());
-            access = new Access(settings.data());
-            access.setJoining(SharedTokens.areUnknown(
+            access = new AccessControl(settings.data());
+            access.setJoining(TokenReplicator.areUnknown(
                     settings.data(), settings.join() != null && !NodeDirectory.isNode(settings.data())));
-            certificates = Certificates.of(settings);
+            certificates = ServerCertificate.of(settings);
         } catch (IOException e) {
             throw new StartException(e.getMessage(), e);
         }
-        Exposure.check(settings, access);
+        ExposureCheck.check(settings, access);
         KeyValueService service = open(settings);
         try {
             return new Server(settings, service, access, certificates);
@@ -133,40 +133,35 @@ public final class Server implements AutoCloseable {
     private static KeyValueService open(Settings settings) {
         Path data = settings.data();
         Path store = data.resolve("store");
-        if (Restoration.isIncomplete(data)) {
+        if (BackupRestorer.isIncomplete(data)) {
             throw new StartException(
-                    "a backup was being restored into " + data
-                            + " and is not complete: call 'stave backup restore' again",
-                    null);
+                    "the restore into " + data + " is not complete: run 'stave backup restore' again", null);
         }
-        // Without this, whoever names a store would get an empty server in it, and miss the data.
+        // Otherwise, passing a store's directory would start an empty server inside it, and the data would seem lost.
         if (Files.exists(data.resolve("MANIFEST")) && !Files.exists(store) && !NodeDirectory.isNode(data)) {
             throw new StartException(
                     data
-                            + " is itself a store, and a server has its store in a directory of its own: name the directory"
-                            + " above if a server wrote this one, and another if a program did",
+                            + " is itself a store, but a server keeps its store in a subdirectory: use the parent directory if a server wrote this store, or a different one if an application did",
                     null);
         }
         if (settings.join() == null && !NodeDirectory.isNode(data)) {
             requireNoLostNode(data);
-            return LocalStore.open(store, settings.durability(), settings.bytes(), Server::eventLoop);
+            return StandaloneService.open(store, settings.durability(), settings.bytes(), Server::eventLoop);
         }
         if (settings.durability() != Durability.SYNC) {
-            throw new StartException(
-                    "a node of a cluster always forces what it acknowledges: leave out --durability", null);
+            throw new StartException("a cluster node always syncs before it acknowledges: omit --durability", null);
         }
         if (!NodeDirectory.isNode(data) && Files.exists(store)) {
             throw new StartException(
                     data
-                            + " has data of a server on its own, which would be lost; join with an empty --data, or found a "
-                            + "cluster with this data by 'stave cluster create'",
+                            + " has a standalone server's data, which would be lost; join with an empty --data, or create a cluster from this data with 'stave cluster create'",
                     null);
         }
         try {
             if (!NodeDirectory.isNode(data)) {
-                Founding.join(data, Objects.requireNonNull(settings.join()), settings.clusterAddress());
+                ClusterBootstrap.join(data, Objects.requireNonNull(settings.join()), settings.clusterAddress());
             }
-            return ReplicatedStore.open(data, settings.bytes(), settings.region());
+            return ClusterService.open(data, settings.bytes(), settings.region());
         } catch (IllegalArgumentException | IOException e) {
             throw new StartException(e.getMessage(), e);
         }
@@ -184,28 +179,32 @@ public final class Server implements AutoCloseable {
         }
     }
 
-    private Server(Settings settings, KeyValueService service, Access access, @Nullable Certificates certificates) {
+    private Server(
+            Settings settings,
+            KeyValueService service,
+            AccessControl access,
+            @Nullable ServerCertificate certificates) {
         this.settings = settings;
         this.service = service;
         this.certificates = certificates;
         this.registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         this.connections = connections(settings, registry);
-        Memory memory = new Memory();
-        registry.gauge("stave.server.request.memory", memory, Memory::taken);
-        this.backups = new Backups(settings.data(), service);
-        this.shared = new Shared(
+        MemoryBudget memory = new MemoryBudget();
+        registry.gauge("stave.server.request.memory", memory, MemoryBudget::reserved);
+        this.backups = new ServerBackups(settings.data(), service);
+        this.shared = new ServerContext(
                 service,
                 access,
-                new Quotas(settings.requestsPerSecond()),
+                new RateLimits(settings.requestsPerSecond()),
                 memory,
-                new Requests(registry, settings.slow()),
+                new RequestMetrics(registry, settings.slow()),
                 registry::scrape,
                 new AtomicBoolean(),
                 this::warnings);
         if (certificates != null) {
-            Gauge unused = Gauge.builder("stave.server.certificate", certificates, Certificates::secondsLeft)
+            Gauge unused = Gauge.builder("stave.server.certificate", certificates, ServerCertificate::secondsLeft)
                     .baseUnit("seconds")
-                    .description("For how long the certificate is still good")
+                    .description("Time until the certificate expires")
                     .register(registry);
         }
         scripts.begin(shared, RedisCommands.all(shared.requests(), scripts, channels));
@@ -219,11 +218,11 @@ public final class Server implements AutoCloseable {
                         .setFileSystemOptions(new FileSystemOptions()
                                 .setFileCachingEnabled(false)
                                 .setClassPathResolvingEnabled(false)));
-        this.transport = new GuardedTransport(connections, certificates == null);
+        this.transport = new AdmissionTransport(connections, certificates == null);
         transport.httpAt(settings.httpPort());
         builder.withTransport(transport);
         this.vertx = builder.build();
-        connections.fit();
+        connections.fitToResources();
         try {
             String unused = await(vertx.deployVerticle(EventLoop::new, new DeploymentOptions().setInstances(loops)));
         } catch (RuntimeException e) {
@@ -233,26 +232,26 @@ public final class Server implements AutoCloseable {
         }
         this.guard = new MemoryGuard(vertx, shared.stopping()::get, connections::closeAll);
         guard.start();
-        if (service instanceof ReplicatedStore node) {
+        if (service instanceof ClusterService node) {
             node.announce(
                     settings.host() + ":" + httpPort,
                     settings.host() + ":" + redisPort,
                     settings.zone(),
                     settings.weight());
         }
-        this.tokens = new SharedTokens(service, access, settings.data());
+        this.tokens = new TokenReplicator(service, access, settings.data());
         refreshing = vertx.setPeriodic(REFRESH_MILLIS, id -> refresh());
     }
 
-    private static Connections connections(Settings settings, MeterRegistry registry) {
+    private static ConnectionLimiter connections(Settings settings, MeterRegistry registry) {
         try {
-            return new Connections(settings.maxConnections(), settings.allowed(), registry);
+            return new ConnectionLimiter(settings.maxConnections(), settings.allowed(), registry);
         } catch (IllegalArgumentException e) {
             throw new StartException(String.valueOf(e.getMessage()), e);
         }
     }
 
-    /** What somebody should look after though requests are carried out. */
+    /** Problems that need attention but do not prevent serving requests. */
     private List<String> warnings() {
         List<String> warnings = new ArrayList<>(backups.problems());
         if (certificates != null) {
@@ -269,7 +268,7 @@ public final class Server implements AutoCloseable {
         }
     }
 
-    /** What one event loop serves. */
+    /** The listeners of one event loop. */
     private final class EventLoop extends AbstractVerticle {
         @Override
         public void start(Promise<Void> started) {
@@ -316,8 +315,8 @@ public final class Server implements AutoCloseable {
         }
 
         /**
-         * A negative number stands for a port that the system chooses, the same for all event loops. The other
-         * addresses get the port that was chosen for the first.
+         * A negative port makes Vert.x share one ephemeral port among all event loops. Further addresses reuse the port
+         * chosen for the first.
          */
         private int portOr(String host, int chosen, int port, int first) {
             return port != 0 ? port : host.equals(settings.host()) ? chosen : first;
@@ -336,8 +335,8 @@ public final class Server implements AutoCloseable {
         if (failure instanceof StartException) {
             return failure;
         }
-        if (!isHere(host)) {
-            return new StartException("this machine has no address '" + host + "'; name one that it has", failure);
+        if (!isLocalAddress(host)) {
+            return new StartException("this machine has no address '" + host + "'; use one of its addresses", failure);
         }
         String place = host + ":" + port;
         return failure instanceof BindException
@@ -347,7 +346,7 @@ public final class Server implements AutoCloseable {
                 : new StartException("cannot listen on " + place + ": " + failure.getMessage(), failure);
     }
 
-    private static boolean isHere(String host) {
+    private static boolean isLocalAddress(String host) {
         try {
             InetAddress address = InetAddress.getByName(host);
             return address.isAnyLocalAddress() || NetworkInterface.getByInetAddress(address) != null;
@@ -357,9 +356,9 @@ public final class Server implements AutoCloseable {
     }
 
     private void refresh() {
-        shared.requests().recent().second();
+        shared.requests().recent().tick();
         var unused = vertx.executeBlocking(() -> {
-            if (service instanceof ReplicatedStore) {
+            if (service instanceof ClusterService) {
                 tokens.exchange();
             }
             shared.access().refresh();
@@ -372,33 +371,33 @@ public final class Server implements AutoCloseable {
                         .onSuccess(used -> LOG.log(Level.INFO, "the new certificate is used"))
                         .onFailure(e -> LOG.log(
                                 Level.WARNING,
-                                "the new certificate cannot be used, the one known before stays: " + e.getMessage()));
+                                "the new certificate cannot be used, keeping the previous one: " + e.getMessage()));
             }
             return null;
         });
     }
 
-    /** Makes backups as planned until the server is closed. */
-    public void startBackups(Schedule.Plan plan) {
+    /** Runs scheduled backups until the server is closed. */
+    public void startBackups(BackupScheduler.Plan plan) {
         backups.start(plan, registry);
     }
 
-    /** {@return the port for HTTP} */
+    /** {@return the HTTP port} */
     public int httpPort() {
         return httpPort;
     }
 
-    /** {@return the port for the Redis protocol} */
+    /** {@return the Redis port} */
     public int redisPort() {
         return redisPort;
     }
 
-    /** {@return whether it has started, so that whoever waits for that may go on} */
+    /** {@return whether startup is complete} */
     public boolean hasStarted() {
         return !shared.access().isJoining() && hasStarted(service.health());
     }
 
-    /** A disk that is low is no reason to wait: reads and deletes are answered, and time alone frees no space. */
+    /** A low disk does not delay startup: reads and deletes work, and waiting frees no space. */
     static boolean hasStarted(StoreHealth health) {
         return health.recovered() && health.writable() && health.lastForceSucceeded();
     }
@@ -408,12 +407,12 @@ public final class Server implements AutoCloseable {
         return !shared.access().isOpen() && !isJoining();
     }
 
-    /** {@return whether it serves nobody yet, for it does not know the tokens of its cluster} */
+    /** {@return whether the server is rejecting all requests because it does not know its cluster's tokens yet} */
     public boolean isJoining() {
         return shared.access().isJoining();
     }
 
-    /** Takes no new connections, lets requests end, and closes the store. */
+    /** Stops accepting connections, drains in-flight requests and closes the store. */
     @Override
     public void close() {
         shared.stopping().set(true);
@@ -421,8 +420,8 @@ public final class Server implements AutoCloseable {
         boolean unusedTimer = vertx.cancelTimer(refreshing);
         backups.close();
         List<Future<?>> ends = new ArrayList<>();
-        https.forEach(server -> ends.add(server.shutdown(DRAIN)));
-        redises.forEach(server -> ends.add(server.shutdown(DRAIN)));
+        https.forEach(server -> ends.add(server.shutdown(DRAIN_TIMEOUT)));
+        redises.forEach(server -> ends.add(server.shutdown(DRAIN_TIMEOUT)));
         try {
             Object unused = await(Future.join(ends).otherwiseEmpty());
             Object unusedToo = await(vertx.close());

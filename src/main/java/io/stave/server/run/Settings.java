@@ -9,26 +9,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a server is to run.
+ * The configuration of a server.
  *
- * @param data directory of the store and the tokens
+ * @param data the directory of the store and the tokens
  * @param hosts the addresses to listen on, at least one
- * @param httpPort port for HTTP; 0 for any that is free
- * @param redisPort port for the Redis protocol; likewise
+ * @param httpPort the HTTP port; 0 for any free port
+ * @param redisPort the Redis port; 0 for any free port
  * @param durability what an acknowledged write survives
- * @param certificate file with the certificate chain, PEM; null for no TLS
- * @param privateKey file with its key, PEM
- * @param allowed networks that may connect, as {@code 10.0.0.0/8}; empty for all
- * @param insecure whether it is meant that strangers get in, or listen
- * @param maxConnections how many connections each protocol takes
- * @param slow requests that take longer are logged
- * @param requestsPerSecond what namespaces may ask for, where that is limited
- * @param bytes what they may have, likewise
- * @param join what a member of a cluster has given to this node, which has no data yet; null if it is not to join one
- * @param clusterAddress where the other nodes of the cluster reach this one; null for what is found out when it joins
- * @param region where this node of a cluster is; empty if nobody has said
- * @param zone what may fail together with this node of a cluster; empty if nobody has said
- * @param weight how much data it is to have compared with others
+ * @param certificate the PEM certificate chain; null for no TLS
+ * @param privateKey the PEM private key
+ * @param allowed the networks that may connect, such as {@code 10.0.0.0/8}; empty for all
+ * @param insecure whether to allow network access without tokens or TLS
+ * @param maxConnections the connection limit per protocol
+ * @param slow the threshold for logging slow requests
+ * @param requestsPerSecond the rate limits of namespaces
+ * @param bytes the storage quotas of namespaces
+ * @param join the invitation with which an empty node joins a cluster, or null
+ * @param clusterAddress the address at which peers reach this node; null to detect it when joining
+ * @param region this node's region; empty if unset
+ * @param zone this node's failure domain; empty if unset
+ * @param weight this node's relative share of the data
  */
 public record Settings(
         Path data,
@@ -50,7 +50,7 @@ public record Settings(
         String zone,
         int weight) {
 
-    /** {@return the address that others are told} */
+    /** {@return the advertised address} */
     public String host() {
         return hosts.get(0);
     }

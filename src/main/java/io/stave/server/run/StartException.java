@@ -2,7 +2,7 @@ package io.stave.server.run;
 
 import org.jspecify.annotations.Nullable;
 
-/** Why the server does not start, in a sentence that says what to do. */
+/** Thrown when the server cannot start. The message says what to do. */
 public final class StartException extends RuntimeException {
 
     private static final long serialVersionUID = 1;

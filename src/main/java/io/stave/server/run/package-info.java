@@ -1,4 +1,4 @@
-/** Starts the store and all protocols in front of it, sees to what they need while they run, and stops them. */
+/** The server's lifecycle: starting the store and the protocol front ends, periodic maintenance, and shutdown. */
 @NullMarked
 package io.stave.server.run;
 

@@ -20,12 +20,12 @@ public record ChangedKeys(List<ChangedKey> changes, String cursor, boolean more,
     }
 
     /**
-     * What was done to a key.
+     * One change to a key.
      *
-     * @param expiry when it expires, in milliseconds since 1970; or {@link Value#NEVER}
-     * @param value what it has got, if that was asked for; null if it was deleted. One that is too long is there
-     *     {@linkplain Value#withoutBytes without its bytes}. Of a cluster it may be a newer one, as its version says,
-     *     or be gone already: another change follows then, and until it comes a batch may be there in part
+     * @param expiry the key's expiry in epoch milliseconds, or {@link Value#NEVER}
+     * @param value the new value if requested; null for a delete. A value that is too large is included
+     *     {@linkplain Value#withoutBytes without its bytes}. In a cluster it may be newer, as its version shows, or
+     *     missing. Another change then follows, and until it does a batch may be incomplete
      */
     public record ChangedKey(
             byte[] key,
@@ -35,23 +35,23 @@ public record ChangedKeys(List<ChangedKey> changes, String cursor, boolean more,
             @Nullable Value value) {}
 
     /**
-     * What is asked for.
+     * A change feed query.
      *
-     * @param prefix what the keys begin with; empty for all
-     * @param after the cursor of an earlier answer; null to begin now
-     * @param limit how many changes at most, 1 or more
-     * @param waitMillis how long to wait if there is none
-     * @param valueBytes up to how many bytes of values are wanted too; 0 for none
+     * @param prefix the key prefix; empty for all keys
+     * @param after the cursor of an earlier page, or null to start from now
+     * @param limit the maximum number of changes, at least 1
+     * @param waitMillis how long to wait if there are none
+     * @param valueBytes the maximum total size of included values; 0 for none
      */
     public record Query(
             Namespace namespace, byte[] prefix, @Nullable String after, int limit, long waitMillis, int valueBytes) {
 
-        /** Asks for no values. */
+        /** A query without values. */
         public Query(Namespace namespace, byte[] prefix, @Nullable String after, int limit, long waitMillis) {
             this(namespace, prefix, after, limit, waitMillis, 0);
         }
 
-        /** The same with values, of what has changed already. */
+        /** Returns this query with values and without waiting. */
         public Query withValues(int bytes) {
             return new Query(namespace, prefix, after, limit, 0, bytes);
         }

@@ -1,8 +1,8 @@
 package io.stave.server.service;
 
+import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.State.Write;
 import io.stave.server.service.Value.Chunks;
 import io.stave.server.service.Value.Type;
 import java.math.BigDecimal;
@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One step of a transaction. What it does depends on nothing but its fields and the state, so that it ends equally
- * wherever it is applied.
+ * One step of a transaction. Commands are deterministic: the effect depends only on their fields and the state, so it
+ * is the same on every replica.
  */
 public sealed interface Command
         permits Command.Get,
@@ -34,50 +34,50 @@ public sealed interface Command
                 HandOff,
                 HashCommand {
 
-    /** An expiry to give to a put that keeps the one that the key has. */
+    /** The expiry of a put that keeps the key's current expiry. */
     long KEEP_EXPIRY = -1;
 
-    /** {@return an expiry for what is to live so many milliseconds from when it is acknowledged} */
+    /** {@return an expiry that encodes a TTL in milliseconds, counted from the acknowledgement} */
     static long in(long millis) {
         return millis > 0 ? KEEP_EXPIRY - millis : Value.NEVER + 1;
     }
 
-    /** {@return whether an expiry is a lifetime, and not a point in time} */
+    /** {@return whether an expiry encodes a TTL rather than a point in time} */
     static boolean isLifetime(long expiry) {
         return expiry < KEEP_EXPIRY;
     }
 
-    /** {@return whether it says when something happened or expires} */
+    /** {@return whether the command contains timestamps or expiries} */
     default boolean hasTimes() {
         return false;
     }
 
-    /** {@return the same with its times as {@link Times} has them; the state that it is applied to knows no others} */
-    default Command at(Times times) {
+    /** {@return the command with its times converted by {@link ExpiryTimeBase} to the clock of the state} */
+    default Command at(ExpiryTimeBase times) {
         return this;
     }
 
     /**
-     * {@return the same for nodes that know strings alone, and so have nothing else}
+     * {@return the equivalent command for older nodes, which support only strings}
      *
-     * @throws ServiceException if there is no such command
+     * @throws ServiceException if there is none
      */
-    default Command ofStrings() {
+    default Command forStringOnlyNodes() {
         return this;
     }
 
     /** {@return the key it reads or changes} */
-    Key key();
+    NamespacedKey key();
 
-    /** Does it. */
-    Result apply(State state);
+    /** Applies the command to the state. */
+    Result apply(KeyState state);
 
-    /** Names all keys that it is about. */
-    default void forEachKey(Consumer<Key> action) {
+    /** Visits every key that the command touches. */
+    default void forEachKey(Consumer<NamespacedKey> action) {
         action.accept(key());
     }
 
-    /** Whether it is about what the key had before, so that no hand-off may take the place of what it puts. */
+    /** Whether the write depends on the key's previous state, so that a hand-off must not overwrite it. */
     default boolean isConditional() {
         return false;
     }
@@ -87,32 +87,32 @@ public sealed interface Command
         return false;
     }
 
-    /** {@return about how many bytes it brings} */
+    /** {@return the approximate payload size} */
     default long bytes() {
         return key().stored().length;
     }
 
-    /** Reads a value: {@link Result#value()}; {@link Status#ABSENT} if there is none. */
-    record Get(Key key) implements Command {
+    /** Reads a value into {@link Result#value()}, or yields {@link Status#ABSENT}. */
+    record Get(NamespacedKey key) implements Command {
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             Value value = state.get(key);
             return value == null ? Result.of(Status.ABSENT) : Result.done(value, 0);
         }
     }
 
     /**
-     * Sets a value if a condition holds; {@link Result#number()} is when it expires.
+     * Sets a value if a condition holds. {@link Result#number()} is its expiry.
      *
-     * @param value the bytes, at most {@link Value#CHUNK_LENGTH}; not to be changed afterwards
-     * @param chunks where the bytes of a long value are, which {@link KeyValueService.Upload} knows; null otherwise
-     * @param contentType what the value is, or null
-     * @param expiry in milliseconds since 1970, {@link #in} some time, {@link Value#NEVER} or {@link #KEEP_EXPIRY}
-     * @param previous whether the result has the value that was there, also if the condition did not hold
-     * @param type of the value, whose bytes have to be in the form of that
+     * @param value at most {@link Value#CHUNK_LENGTH} bytes; must not be modified afterwards
+     * @param chunks the chunks written by a {@link KeyValueService.Upload}, or null for an inline value
+     * @param contentType the content type, or null
+     * @param expiry epoch milliseconds, a TTL from {@link #in}, {@link Value#NEVER} or {@link #KEEP_EXPIRY}
+     * @param previous whether the result includes the previous value, even if the condition fails
+     * @param type the value's type, whose encoding the bytes must use
      */
     record Put(
-            Key key,
+            NamespacedKey key,
             byte[] value,
             @Nullable Chunks chunks,
             @Nullable String contentType,
@@ -122,19 +122,19 @@ public sealed interface Command
             Type type)
             implements Command {
 
-        /** Sets a value, whatever was there. */
-        public Put(Key key, byte[] value) {
+        /** Sets a string unconditionally. */
+        public Put(NamespacedKey key, byte[] value) {
             this(key, value, null, null, Value.NEVER, Condition.NONE, false);
         }
 
-        /** Sets a hash, whatever was there. */
-        public Put(Key key, Hash hash, long expiry) {
+        /** Sets a hash unconditionally. */
+        public Put(NamespacedKey key, Hash hash, long expiry) {
             this(key, hash.bytes(), null, null, expiry, Condition.NONE, false, Type.HASH);
         }
 
         /** Sets a string. */
         public Put(
-                Key key,
+                NamespacedKey key,
                 byte[] value,
                 @Nullable Chunks chunks,
                 @Nullable String contentType,
@@ -146,7 +146,7 @@ public sealed interface Command
 
         /** Sets a value of at most {@link Value#CHUNK_LENGTH} bytes. */
         public Put(
-                Key key,
+                NamespacedKey key,
                 byte[] value,
                 @Nullable String contentType,
                 long expiry,
@@ -156,14 +156,14 @@ public sealed interface Command
         }
 
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             boolean blind = condition == Condition.NONE && !previous && expiry != KEEP_EXPIRY;
-            if (chunks != null && !state.has(Key.ofUpload(chunks.id()))) {
+            if (chunks != null && !state.has(NamespacedKey.ofUpload(chunks.id()))) {
                 throw new ServiceException(
-                        Reason.UNAVAILABLE, "the upload took too long and was given up; send the value again");
+                        Reason.UNAVAILABLE, "the upload took too long and was aborted; send the value again");
             }
             Value found = blind ? null : state.get(key);
-            if (previous && found != null && found.isLong()) {
+            if (previous && found != null && found.isChunked()) {
                 return Result.of(Status.TOO_LONG);
             }
             if (!condition.holds(found)) {
@@ -176,7 +176,7 @@ public sealed interface Command
             return Result.done(previous ? found : null, until, state.put(key, value(state.now(), until)));
         }
 
-        /** {@return the value that is set} */
+        /** {@return the value to store} */
         Value value(long written, long until) {
             return chunks == null
                     ? Value.of(type, value, contentType, written, until, 0)
@@ -189,21 +189,21 @@ public sealed interface Command
         }
 
         @Override
-        public Put at(Times times) {
+        public Put at(ExpiryTimeBase times) {
             return new Put(key, value, chunks, contentType, times.of(expiry), condition, previous, type);
         }
 
         @Override
-        public Put ofStrings() {
+        public Put forStringOnlyNodes() {
             if (type != Type.STRING) {
-                throw HashCommand.refusal();
+                throw HashCommand.unsupported();
             }
-            return new Put(key, value, chunks, contentType, expiry, condition.ofStrings(), previous);
+            return new Put(key, value, chunks, contentType, expiry, condition.forStringOnlyNodes(), previous);
         }
 
         @Override
         public boolean isConditional() {
-            return condition.isAboutWrites();
+            return condition.dependsOnPriorWrites();
         }
 
         @Override
@@ -212,15 +212,15 @@ public sealed interface Command
         }
     }
 
-    /** Sets several values, each of another key or not, if none of the keys exists; else {@link Status#NOT_DONE}. */
+    /** Sets several values if none of their keys exists, otherwise yields {@link Status#NOT_DONE}. A key may repeat. */
     record PutNew(List<Put> puts) implements Command {
         @Override
-        public Key key() {
+        public NamespacedKey key() {
             return puts.get(0).key();
         }
 
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             for (Put put : puts) {
                 if (state.has(put.key())) {
                     return Result.of(Status.NOT_DONE);
@@ -239,7 +239,7 @@ public sealed interface Command
         }
 
         @Override
-        public PutNew at(Times times) {
+        public PutNew at(ExpiryTimeBase times) {
             return new PutNew(puts.stream().map(put -> put.at(times)).toList());
         }
 
@@ -249,7 +249,7 @@ public sealed interface Command
         }
 
         @Override
-        public void forEachKey(Consumer<Key> action) {
+        public void forEachKey(Consumer<NamespacedKey> action) {
             puts.forEach(put -> action.accept(put.key()));
         }
 
@@ -260,31 +260,31 @@ public sealed interface Command
     }
 
     /**
-     * Removes a key if a condition holds; {@link Status#ABSENT} if there is none.
+     * Deletes a key if a condition holds, or yields {@link Status#ABSENT}.
      *
-     * @param previous whether the result has the value that was there
+     * @param previous whether the result includes the previous value
      */
-    record Delete(Key key, Condition condition, boolean previous) implements Command {
+    record Delete(NamespacedKey key, Condition condition, boolean previous) implements Command {
 
-        /** Removes a key. */
-        public Delete(Key key) {
+        /** Deletes a key unconditionally. */
+        public Delete(NamespacedKey key) {
             this(key, Condition.NONE, false);
         }
 
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             if (condition == Condition.NONE && !previous) {
                 if (state.has(key)) {
                     return Result.done(null, 0, state.delete(key));
                 }
-                state.missed(key);
+                state.onMissedDelete(key);
                 return Result.of(Status.ABSENT);
             }
             Value found = state.get(key);
             if (found == null) {
                 return Result.of(Status.ABSENT);
             }
-            if (previous && found.isLong()) {
+            if (previous && found.isChunked()) {
                 return Result.of(Status.TOO_LONG);
             }
             return condition.holds(found)
@@ -293,34 +293,34 @@ public sealed interface Command
         }
 
         @Override
-        public Delete ofStrings() {
-            return new Delete(key, condition.ofStrings(), previous);
+        public Delete forStringOnlyNodes() {
+            return new Delete(key, condition.forStringOnlyNodes(), previous);
         }
     }
 
     /**
-     * Changes when a key expires. An expiry that is past deletes the key. The result includes the value only for log
-     * entries written before feature version 8.
+     * Changes a key's expiry. An expiry in the past deletes the key. The result includes the value only for log entries
+     * written before feature version 8.
      *
-     * @param expiry in milliseconds since 1970, {@link #in} some time, or {@link Value#NEVER}
+     * @param expiry epoch milliseconds, a TTL created by {@link #in}, or {@link Value#NEVER}
      */
-    record SetExpiry(Key key, long expiry, When when) implements Command {
+    record SetExpiry(NamespacedKey key, long expiry, When when) implements Command {
 
-        /** On what it depends whether the expiry is changed. A key without one counts as living for ever. */
+        /** The condition for changing the expiry. A key without an expiry counts as living forever. */
         public enum When {
             ALWAYS,
             HAS_NONE,
             HAS_ONE,
             IS_LATER,
             IS_EARLIER,
-            /** It has one, which is later than the new one. */
+            /** The key has an expiry that is later than the new one. */
             HAS_LATER,
-            /** The key has a string. */
+            /** The key holds a string. */
             IS_STRING
         }
 
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             Value found = state.get(key);
             if (found == null) {
                 return Result.of(Status.ABSENT);
@@ -340,12 +340,12 @@ public sealed interface Command
         }
 
         @Override
-        public SetExpiry at(Times times) {
+        public SetExpiry at(ExpiryTimeBase times) {
             return new SetExpiry(key, times.of(expiry), when);
         }
 
         @Override
-        public SetExpiry ofStrings() {
+        public SetExpiry forStringOnlyNodes() {
             return when == When.IS_STRING ? new SetExpiry(key, expiry, When.ALWAYS) : this;
         }
 
@@ -363,25 +363,25 @@ public sealed interface Command
         }
     }
 
-    /** Adds to a whole number in decimal digits, 0 if there is none; {@link Result#number()} is the sum. */
-    record Add(Key key, long by) implements Command {
+    /** Increments a decimal integer; a missing key counts as 0. {@link Result#number()} is the sum. */
+    record Add(NamespacedKey key, long by) implements Command {
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             Value found = state.get(key);
-            if (isOther(found)) {
+            if (isNotString(found)) {
                 return Result.of(Status.WRONG_TYPE);
             }
             long sum = 0;
             if (found != null) {
-                Long number = Numbers.parseLong(found.bytes());
-                if (number == null || found.isLong()) {
+                Long number = NumericValues.parseLong(found.bytes());
+                if (number == null || found.isChunked()) {
                     return Result.of(Status.NOT_A_NUMBER);
                 }
                 sum = number;
             }
             long before = sum;
             sum += by;
-            if (Numbers.isOverflow(before, by, sum)) {
+            if (NumericValues.isOverflow(before, by, sum)) {
                 return Result.of(Status.OVERFLOW);
             }
             byte[] digits = Long.toString(sum).getBytes(StandardCharsets.US_ASCII);
@@ -389,29 +389,29 @@ public sealed interface Command
         }
     }
 
-    /** Adds to a decimal number, 0 if there is none; the result has the sum as it is stored. */
-    record AddDecimal(Key key, BigDecimal by) implements Command {
+    /** Increments a decimal number; a missing key counts as 0. The result holds the sum as stored. */
+    record AddDecimal(NamespacedKey key, BigDecimal by) implements Command {
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             Value found = state.get(key);
-            if (isOther(found)) {
+            if (isNotString(found)) {
                 return Result.of(Status.WRONG_TYPE);
             }
-            BigDecimal number = found == null ? BigDecimal.ZERO : Numbers.parseDecimal(found.bytes());
-            if (number == null || found != null && found.isLong()) {
+            BigDecimal number = found == null ? BigDecimal.ZERO : NumericValues.parseDecimal(found.bytes());
+            if (number == null || found != null && found.isChunked()) {
                 return Result.of(Status.NOT_A_NUMBER);
             }
-            Value sum = Command.changed(found, Numbers.format(number.add(by)), state);
+            Value sum = Command.changed(found, NumericValues.format(number.add(by)), state);
             return Result.done(sum, 0, state.put(key, sum));
         }
     }
 
-    /** Adds bytes to the end of a value; {@link Result#number()} is the new length. */
-    record Append(Key key, byte[] suffix) implements Command {
+    /** Appends to a value. {@link Result#number()} is the new length. */
+    record Append(NamespacedKey key, byte[] suffix) implements Command {
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             Value found = state.get(key);
-            if (isOther(found)) {
+            if (isNotString(found)) {
                 return Result.of(Status.WRONG_TYPE);
             }
             long length = (found == null ? 0 : found.length()) + suffix.length;
@@ -432,12 +432,12 @@ public sealed interface Command
         }
     }
 
-    /** Overwrites a value from an offset on, with zeros before it if it was shorter; likewise. */
-    record SetRange(Key key, long offset, byte[] part) implements Command {
+    /** Overwrites a value at an offset, padding it with zeros if needed. {@link Result#number()} is the new length. */
+    record SetRange(NamespacedKey key, long offset, byte[] part) implements Command {
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             Value found = state.get(key);
-            if (isOther(found)) {
+            if (isNotString(found)) {
                 return Result.of(Status.WRONG_TYPE);
             }
             long before = found == null ? 0 : found.length();
@@ -463,19 +463,19 @@ public sealed interface Command
     }
 
     /**
-     * Gives another key the value and expiry of this one; {@link Status#ABSENT} if there is none.
+     * Copies a key's value and expiry to another key, or yields {@link Status#ABSENT}.
      *
-     * @param replace whether the other key may exist; if not, and it does, the result is {@link Status#NOT_DONE}
-     * @param move whether this key is deleted
+     * @param replace whether to overwrite an existing destination; otherwise the result is {@link Status#NOT_DONE}
+     * @param move whether to delete the source
      */
-    record Copy(Key key, Key to, boolean replace, boolean move) implements Command {
+    record Copy(NamespacedKey key, NamespacedKey to, boolean replace, boolean move) implements Command {
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             Value found = state.get(key);
             if (found == null) {
                 return Result.of(Status.ABSENT);
             }
-            if (found.isLong()) {
+            if (found.isChunked()) {
                 return Result.of(Status.TOO_LONG);
             }
             if (!replace && state.has(to)) {
@@ -488,34 +488,34 @@ public sealed interface Command
                 state.delete(key);
             }
             Value copy = found.withExpiry(found.expiry());
-            copy.detach(); // Two keys that share one buffer would rebuild it at every turn.
+            copy.detach(); // If two keys shared one buffer, every switch between them would rebuild it.
             return Result.done(null, 0, state.put(to, copy));
         }
 
         @Override
-        public void forEachKey(Consumer<Key> action) {
+        public void forEachKey(Consumer<NamespacedKey> action) {
             action.accept(key);
             action.accept(to);
         }
     }
 
     /**
-     * Adds a chunk to a long value that is being uploaded to replicas; {@link Status#NOT_DONE} if that was given up.
+     * Adds a chunk to a replicated upload, or yields {@link Status#NOT_DONE} if the upload was abandoned.
      *
-     * @param key that the value is for
-     * @param number from 0, one after the other
+     * @param key the key that the value is for
+     * @param number the chunk's index, consecutive from 0
      */
-    record AddChunk(Key key, long id, int number, byte[] piece) implements Command {
+    record AddChunk(NamespacedKey key, long id, int number, byte[] piece) implements Command {
         @Override
-        public Result apply(State state) {
-            Key upload = Key.ofUpload(id);
+        public Result apply(KeyState state) {
+            NamespacedKey upload = NamespacedKey.ofUpload(id);
             if (number == 0) {
                 Write unused = state.put(upload, Value.of(key.stored(), null, state.now(), Value.NEVER, 0));
             } else if (!state.has(upload)) {
                 return Result.of(Status.NOT_DONE);
             }
             Value chunk = Value.of(piece, null, state.now(), Value.NEVER, 0);
-            return Result.done(null, 0, state.put(Key.ofChunk(id, number), chunk));
+            return Result.done(null, 0, state.put(NamespacedKey.ofChunk(id, number), chunk));
         }
 
         @Override
@@ -524,32 +524,32 @@ public sealed interface Command
         }
     }
 
-    /** Deletes the chunks of a long value on replicas; {@link Status#NOT_DONE} if the key has this value. */
-    record DropChunks(Key key, long id) implements Command {
+    /** Deletes the replicated chunks of a value, or yields {@link Status#NOT_DONE} if the key still refers to them. */
+    record DropChunks(NamespacedKey key, long id) implements Command {
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             Value found = state.get(key);
             if (found != null && found.chunks() != null && found.chunks().id() == id) {
                 return Result.of(Status.NOT_DONE);
             }
-            Key upload = Key.ofUpload(id);
+            NamespacedKey upload = NamespacedKey.ofUpload(id);
             if (!state.has(upload)) {
                 return Result.of(Status.ABSENT);
             }
-            for (int number = 0; state.has(Key.ofChunk(id, number)); number++) {
-                Write unused = state.delete(Key.ofChunk(id, number));
+            for (int number = 0; state.has(NamespacedKey.ofChunk(id, number)); number++) {
+                Write unused = state.delete(NamespacedKey.ofChunk(id, number));
             }
             return Result.done(null, 0, state.delete(upload));
         }
     }
 
     /**
-     * Has a group of replicas give slots away to a new group, whose number nobody has used before;
-     * {@link Status#NOT_DONE} if it does not have them. {@link Offspring} tells what follows.
+     * Splits a shard by moving slots to a new Raft group with an unused number. Yields {@link Status#NOT_DONE} if the
+     * shard does not own the slots. {@link ChildShard} describes the result.
      *
-     * @param slots at the beginning or the end of what it has
-     * @param members who is in the new group, as the cluster names them
-     * @param inherits whether it begins with this one's epoch and time of day, which the first release cannot do
+     * @param slots a prefix or suffix of the shard's range
+     * @param members the nodes of the new group
+     * @param inherits whether the child inherits the epoch and clock offset, which the first release does not support
      */
     record Divide(int group, Slots slots, List<String> members, boolean inherits) implements Command {
 
@@ -558,12 +558,12 @@ public sealed interface Command
         }
 
         @Override
-        public Key key() {
-            return Offspring.key(group);
+        public NamespacedKey key() {
+            return ChildShard.key(group);
         }
 
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             if (state.has(key())) {
                 return Result.done(null, 0);
             }
@@ -572,32 +572,32 @@ public sealed interface Command
                 return Result.of(Status.NOT_DONE);
             }
             Write unused = state.put(Slots.KEY, Value.of(rest.encode(), null, state.now(), Value.NEVER, 0));
-            Value record = Value.of(Offspring.encode(this, state), null, state.now(), Value.NEVER, 0);
+            Value record = Value.of(ChildShard.encode(this, state), null, state.now(), Value.NEVER, 0);
             return Result.done(null, 0, state.put(key(), record));
         }
     }
 
     /**
-     * Has a group of replicas give higher versions from now on, for it goes on without nodes that may have given some
-     * which nobody here knows; {@link Status#NOT_DONE} if it does so already.
+     * Makes a Raft group skip ahead to higher versions, because it continues without nodes that may have assigned
+     * versions unknown here. Yields {@link Status#NOT_DONE} if it is already in this epoch.
      *
-     * @param epoch how often the cluster has gone on like this
+     * @param epoch the number of such recoveries of the cluster
      */
     record RaiseVersions(long epoch) implements Command {
 
-        /** Where the epoch is kept; 0 if there is no such record. */
-        public static final Key KEY = Key.ofServers("epoch");
+        /** The record that stores the epoch, which is 0 if it is absent. */
+        public static final NamespacedKey KEY = NamespacedKey.clusterRecord("epoch");
 
-        /** So many versions a cluster may have given that are not here: since a backup, or on nodes that were lost. */
+        /** An upper bound on the versions assigned but lost: after a backup, or on lost nodes. */
         public static final long GAP = 1L << 40;
 
         @Override
-        public Key key() {
+        public NamespacedKey key() {
             return KEY;
         }
 
         @Override
-        public Result apply(State state) {
+        public Result apply(KeyState state) {
             if (Value.number(state.get(key())) >= epoch) {
                 return Result.of(Status.NOT_DONE);
             }
@@ -606,16 +606,17 @@ public sealed interface Command
         }
     }
 
-    /** Whether a key has something that is no string. */
-    private static boolean isOther(@Nullable Value found) {
+    /** Whether the value exists and is not a string. */
+    private static boolean isNotString(@Nullable Value found) {
         return found != null && found.type() != Type.STRING;
     }
 
-    private static Value changed(@Nullable Value found, byte[] bytes, State state) {
+    private static Value changed(@Nullable Value found, byte[] bytes, KeyState state) {
         return found == null ? Value.of(bytes, null, state.now(), Value.NEVER, 0) : found.with(bytes, state.now());
     }
 
-    private static Result overwrite(Key key, @Nullable Value found, int offset, byte[] part, int length, State state) {
+    private static Result overwrite(
+            NamespacedKey key, @Nullable Value found, int offset, byte[] part, int length, KeyState state) {
         Revision<StringEditor> next = Value.stringRevision(found).then(string -> string.write(offset, part, length));
         return Result.done(null, length, state.put(key, Value.updated(found, Type.STRING, next, state.now())));
     }

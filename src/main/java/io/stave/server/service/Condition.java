@@ -3,22 +3,22 @@ package io.stave.server.service;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What must hold of a key for it to be changed. */
+/** A precondition on a key for a write. */
 public final class Condition {
 
-    /** Holds always. */
+    /** Always holds. */
     public static final Condition NONE = new Condition(-1);
 
-    /** Holds if there is no such key. */
+    /** Holds if the key does not exist. */
     public static final Condition ABSENT = new Condition(0);
 
-    /** Holds if there is such a key. */
+    /** Holds if the key exists. */
     public static final Condition PRESENT = new Condition(-2);
 
-    /** Holds unless the key has a value of another type than a string. */
+    /** Holds unless the key holds a type other than string. */
     public static final Condition STRING_OR_ABSENT = new Condition(-3);
 
-    /** Holds if the key has a string. */
+    /** Holds if the key holds a string. */
     public static final Condition STRING = new Condition(-4);
 
     private static final List<Condition> WITHOUT_VERSION = List.of(ABSENT, NONE, PRESENT, STRING_OR_ABSENT, STRING);
@@ -32,33 +32,33 @@ public final class Condition {
     /**
      * Holds if the key has this version.
      *
-     * @param version 1 or more
+     * @param version at least 1
      */
     public static Condition version(long version) {
         if (version < 1) {
-            throw new IllegalArgumentException("a version is 1 or more: " + version);
+            throw new IllegalArgumentException("version must be at least 1: " + version);
         }
         return new Condition(version);
     }
 
-    /** What {@link #number} gave. */
+    /** Decodes the result of {@link #number}. */
     public static Condition of(long number) {
         return number <= 0 && number > -WITHOUT_VERSION.size() ? WITHOUT_VERSION.get((int) -number) : version(number);
     }
 
-    /** The same for those who know strings alone. */
-    Condition ofStrings() {
+    /** The equivalent condition for older nodes, which support only strings. */
+    Condition forStringOnlyNodes() {
         return this == STRING_OR_ABSENT ? NONE : this == STRING ? PRESENT : this;
     }
 
-    /** Whether it is about more than the type of a value. */
-    boolean isAboutWrites() {
-        return ofStrings() != NONE;
+    /** Whether the condition checks more than the value's type. */
+    boolean dependsOnPriorWrites() {
+        return forStringOnlyNodes() != NONE;
     }
 
     /**
-     * The version, or what stands for another condition: 0 for absent, -1 for none, -2 for present, -3 for no other
-     * type than a string, -4 for a string.
+     * Encodes the condition: a positive version, 0 for absent, -1 for none, -2 for present, -3 for string or absent, -4
+     * for string.
      */
     public long number() {
         return version;

@@ -2,33 +2,33 @@ package io.stave.server.service;
 
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
+import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.Result.Status;
-import io.stave.server.service.State.Write;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does what a node was asked to do while it could not reach who leads, unless that comes too late:
- * {@link Status#NOT_DONE}, and {@link Result#number()} is the place of a {@link Refusal}.
+ * A write that a node accepted while it could not reach the leader, and delivers later. If it arrives too late, the
+ * result is {@link Status#NOT_DONE} and {@link Result#number()} is the ordinal of a {@link Refusal}.
  *
- * @param write a put or delete that {@link #fits}
- * @param taken when the node took it, by the time of the log: that of the day may be set, and a node that is cut off
- *     goes on with the log's
- * @param since up to when the node knew what was written in the key's shard, by the time of that one's log
- * @param known the highest version that it knew there: the time of a log may stand still, and what comes next has the
- *     same. With {@link #NO_VERSION} the write is judged by its times alone
- * @param sure whether {@code taken} can be compared with the times of the log; if not, all counts as later that the
- *     node did not know of
+ * @param write an {@linkplain #isEligible eligible} put or delete
+ * @param taken when the node accepted it, in log time. The wall clock may be reset, whereas an isolated node keeps
+ *     advancing log time
+ * @param since the time in the shard's log up to which the node had seen its writes
+ * @param known the highest version that the node had seen in the shard, needed because log time may stand still across
+ *     entries. With {@link #NO_VERSION} only times are compared
+ * @param sure whether {@code taken} is comparable with log times; if not, every write that the node had not seen counts
+ *     as later
  */
 public record HandOff(Command write, long taken, long since, long known, boolean sure) implements Command {
 
-    /** For so long the cluster remembers when keys were deleted. */
-    public static final long REMEMBERED_MILLIS = TimeUnit.DAYS.toMillis(1);
+    /** How long the cluster remembers when keys were deleted. */
+    public static final long DELETE_RETENTION_MILLIS = TimeUnit.DAYS.toMillis(1);
 
-    /** In the place of {@link #known}: all nodes can read and judge such a write, those of the first release too. */
+    /** The value of {@link #known} that all releases, including the first, can decode and evaluate. */
     public static final long NO_VERSION = -1;
 
-    /** Why it is not done. The order is that of the numbers in stored answers: new ones go to the end. */
+    /** Why a hand-off was not applied. Ordinals are stored in results, so add new constants at the end. */
     public enum Refusal {
         OLDER("the key was written or deleted later"),
         CONDITIONAL("the key was put under a condition meanwhile"),
@@ -40,7 +40,7 @@ public record HandOff(Command write, long taken, long since, long known, boolean
             this.text = text;
         }
 
-        /** {@return what a {@link Result#number()} says, which may be that of a later release} */
+        /** {@return the description of a {@link Result#number()}, which may come from a newer release} */
         public static String reason(long number) {
             return number < values().length ? values()[(int) number].text : "reason " + number + " of a newer release";
         }
@@ -55,32 +55,30 @@ public record HandOff(Command write, long taken, long since, long known, boolean
         this(write, taken, since, known, true);
     }
 
-    /**
-     * {@return the same with {@link #NO_VERSION}} What came at the very time of {@link #since} counts as unknown then.
-     */
-    public HandOff byTimesAlone() {
+    /** {@return a copy with {@link #NO_VERSION}} Writes at exactly {@link #since} then count as unseen. */
+    public HandOff withoutVersion() {
         return new HandOff(write, taken, since - 1, NO_VERSION);
     }
 
     /**
-     * {@return the same as if the node had taken it at another time}
+     * {@return a copy with a different acceptance time}
      *
-     * @param isSure whether that time can be compared with those of the log
+     * @param isSure whether that time is comparable with log times
      */
     public HandOff at(long time, boolean isSure) {
-        // Without a version it was taken while the log kept up with the time of day, and never stood still.
+        // A hand-off without a version dates from when log time tracked the wall clock and never stood still.
         return new HandOff(write, time, since, known, isSure || known == NO_VERSION);
     }
 
-    /** {@return whether a transaction is one write that depends on nothing, and can be done later} */
-    public static boolean fits(Transaction transaction) {
+    /** {@return whether a transaction is a single unconditional write, which can be deferred} */
+    public static boolean isEligible(Transaction transaction) {
         if (transaction.idempotency() != null
                 || !transaction.requirements().isEmpty()
                 || transaction.commands().size() != 1) {
             return false;
         }
         Command command = transaction.commands().get(0);
-        return !command.key().isOfService()
+        return !command.key().isInternal()
                 && (command instanceof Put put
                                 && put.condition() == Condition.NONE
                                 && !put.previous()
@@ -91,7 +89,7 @@ public record HandOff(Command write, long taken, long since, long known, boolean
                                 && !delete.previous());
     }
 
-    /** {@return what the key has if this is its last write, at a time in milliseconds since 1970} */
+    /** {@return the key's value at a time in epoch milliseconds, if this is its last write} */
     public @Nullable Value value(long now) {
         Value value = write instanceof Put put ? put.value(taken, put.expiry()) : null;
         return value == null || value.hasExpired(now) ? null : value;
@@ -103,29 +101,29 @@ public record HandOff(Command write, long taken, long since, long known, boolean
     }
 
     @Override
-    public HandOff at(Times times) {
+    public HandOff at(ExpiryTimeBase times) {
         return new HandOff(write.at(times), taken, since, known, sure);
     }
 
     @Override
-    public HandOff ofStrings() {
-        return new HandOff(write.ofStrings(), taken, since, known, sure);
+    public HandOff forStringOnlyNodes() {
+        return new HandOff(write.forStringOnlyNodes(), taken, since, known, sure);
     }
 
     @Override
-    public Key key() {
+    public NamespacedKey key() {
         return write.key();
     }
 
     @Override
-    public Result apply(State state) {
-        // A clock that was ahead must not keep out what is written from now on.
+    public Result apply(KeyState state) {
+        // A fast clock must not make this write win over future ones.
         long time = Math.min(taken, state.now());
         Refusal refusal = refusal(time, state);
         if (refusal != null) {
             return Result.notDone(refusal.ordinal());
         }
-        if (write instanceof Put put) { // and if that has expired by now, nobody sees it
+        if (write instanceof Put put) { // even if it has expired by now, in which case it is invisible
             Write unused = state.put(key(), put.value(time, put.expiry()));
         } else if (state.has(key())) {
             Write unused = state.delete(key());
@@ -133,8 +131,8 @@ public record HandOff(Command write, long taken, long since, long known, boolean
         return Result.done(null, 0, state.noteWrite(key(), time));
     }
 
-    private @Nullable Refusal refusal(long time, State state) {
-        if ((sure ? time : since) <= state.now() - REMEMBERED_MILLIS) {
+    private @Nullable Refusal refusal(long time, KeyState state) {
+        if ((sure ? time : since) <= state.now() - DELETE_RETENTION_MILLIS) {
             return Refusal.LATE;
         }
         long last = state.lastWrite(key(), known);

@@ -8,14 +8,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fields with values, as the bytes of a {@link Value} of this type have them: in the order in which they were first
- * set. So the same changes give the same bytes on all replicas. Immutable; {@link HashEditor} applies changes.
+ * The fields of a hash, as encoded in a {@link Value} of that type. Fields are kept in insertion order, so the same
+ * updates produce the same bytes on every replica. Immutable; {@link HashEditor} applies updates.
  *
  * <pre>
- * of each field: length of its name, name, length of its value, value
+ * for each field: name length, name, value length, value
  * </pre>
  *
- * <p>A length has seven bits in each byte, the lowest first; the eighth is set in all bytes but the last.
+ * <p>Lengths are varints: seven bits per byte, least significant first, with the high bit set in all bytes but the
+ * last.
  */
 public final class Hash {
 
@@ -24,15 +25,15 @@ public final class Hash {
     private static final int BITS = 7;
     private static final int MORE = 1 << BITS;
 
-    /** The most bytes that a length has. */
-    private static final int LONGEST_LENGTH = 5;
+    /** The maximum size of an encoded length. */
+    private static final int MAX_VARINT_BYTES = 5;
 
-    /** A field; neither array is to be changed. */
+    /** A field. Neither array may be modified. */
     public record Field(byte[] name, byte[] value) {
 
-        /** {@return the most bytes that it takes} */
+        /** {@return an upper bound on the encoded size} */
         public long bytes() {
-            return 2 * LONGEST_LENGTH + (long) name.length + value.length;
+            return 2 * MAX_VARINT_BYTES + (long) name.length + value.length;
         }
     }
 
@@ -52,18 +53,18 @@ public final class Hash {
         this.bytes = bytes;
     }
 
-    /** The hash that a value is; one without fields for null. */
+    /** Returns the hash in a value, or an empty hash for null. */
     public static Hash of(@Nullable Value value) {
         if (value == null) {
             return EMPTY;
         }
         if (value.type() != Value.Type.HASH) {
-            throw new IllegalArgumentException("this is no hash, but a " + value.type());
+            throw new IllegalArgumentException("expected a hash, got " + value.type());
         }
         return new Hash(value.bytes());
     }
 
-    /** One with these fields; of a name that comes twice the last value counts. */
+    /** Builds a hash. If a name repeats, the last value wins. */
     public static Hash of(List<Field> fields) {
         HashEditor editor = new HashEditor(EMPTY);
         editor.set(fields);
@@ -78,9 +79,9 @@ public final class Hash {
     }
 
     /**
-     * Reads what somebody else has written in this form.
+     * Parses and validates untrusted bytes.
      *
-     * @throws IllegalArgumentException if it is none, or has no fields
+     * @throws IllegalArgumentException if they are malformed or have no fields
      */
     public static Hash parse(byte[] bytes) {
         List<Field> fields = new ArrayList<>();
@@ -97,12 +98,12 @@ public final class Hash {
         return of(fields);
     }
 
-    /** {@return the bytes, not to be changed} */
+    /** {@return the encoded bytes, which must not be modified} */
     public byte[] bytes() {
         return bytes;
     }
 
-    /** Whether no key may have it, for it would be too long. */
+    /** Whether the hash is too large to store. */
     public boolean isTooLong() {
         return bytes.length > Value.CHUNK_LENGTH;
     }
@@ -111,7 +112,7 @@ public final class Hash {
         return bytes.length == 0;
     }
 
-    /** {@return how many fields there are; it has to count them} */
+    /** {@return the number of fields} Takes linear time. */
     public int size() {
         int size = 0;
         for (Cursor fields = fields(); fields.next(); ) {
@@ -144,12 +145,12 @@ public final class Hash {
         return (bits + BITS - 1) / BITS + text.length;
     }
 
-    /** {@return a walk over all fields, which stands before the first one} */
+    /** {@return a cursor positioned before the first field} */
     public Cursor fields() {
         return new Cursor();
     }
 
-    /** A walk over all fields, in their order. */
+    /** Iterates over the fields in order. */
     public final class Cursor {
         private int start;
         private int nameStart;
@@ -159,7 +160,7 @@ public final class Hash {
 
         private Cursor() {}
 
-        /** Goes to the next field; returns whether there is one. */
+        /** Advances to the next field and returns whether there is one. */
         public boolean next() {
             start = end;
             if (start == bytes.length) {

@@ -1,9 +1,9 @@
 package io.stave.server.service;
 
 import io.stave.server.service.Hash.Field;
+import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.State.Write;
 import io.stave.server.service.Value.Type;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
@@ -11,16 +11,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of single fields of a {@link Hash}. A key that has something else ends it with {@link Status#WRONG_TYPE}, a
- * hash that would become too long with {@link Status#TOO_LONG}; neither changes anything.
+ * A command that changes individual fields of a {@link Hash}. It yields {@link Status#WRONG_TYPE} if the key holds
+ * another type and {@link Status#TOO_LONG} if the hash would become too large, in both cases without effect.
  */
 public sealed interface HashCommand extends Command {
 
     /** Applies the command to a key that holds a hash, or nothing. */
-    Result apply(@Nullable Value found, State state);
+    Result apply(@Nullable Value found, KeyState state);
 
     @Override
-    default Result apply(State state) {
+    default Result apply(KeyState state) {
         Value found = state.get(key());
         return found != null && found.type() != Type.HASH ? Result.of(Status.WRONG_TYPE) : apply(found, state);
     }
@@ -31,37 +31,37 @@ public sealed interface HashCommand extends Command {
     }
 
     @Override
-    default Command ofStrings() {
-        throw refusal();
+    default Command forStringOnlyNodes() {
+        throw unsupported();
     }
 
-    /** What is said while nodes are there that know strings alone. */
-    static ServiceException refusal() {
+    /** The error while the cluster has nodes that support only strings. */
+    static ServiceException unsupported() {
         return new ServiceException(
                 Reason.UNAVAILABLE,
-                "there are hashes when all nodes of the cluster have a release that knows them; nothing was done");
+                "hashes require every node of the cluster to run a release that supports them; nothing was done");
     }
 
-    private static Write put(Key key, @Nullable Value found, Revision<HashEditor> next, State state) {
+    private static Write put(NamespacedKey key, @Nullable Value found, Revision<HashEditor> next, KeyState state) {
         return state.put(key, Value.updated(found, Type.HASH, next, state.now()));
     }
 
     /** Sets one field; returns null if the hash would become too long. */
     private static @Nullable Write set(
-            Key key, @Nullable Value found, Revision<HashEditor> hash, Field field, State state) {
+            NamespacedKey key, @Nullable Value found, Revision<HashEditor> hash, Field field, KeyState state) {
         List<Field> fields = List.of(field);
         return hash.buffer().fits(fields) ? put(key, found, hash.then(editor -> editor.set(fields)), state) : null;
     }
 
     /**
-     * Sets fields; {@link Result#number()} is how many are new.
+     * Sets fields. {@link Result#number()} is the number of new ones.
      *
-     * @param onlyNew whether nothing is done if the hash has the first of them: {@link Status#NOT_DONE}
-     * @param fields one or more
+     * @param onlyNew whether to yield {@link Status#NOT_DONE} if the first field exists
+     * @param fields at least one
      */
-    record SetFields(Key key, boolean onlyNew, List<Field> fields) implements HashCommand {
+    record SetFields(NamespacedKey key, boolean onlyNew, List<Field> fields) implements HashCommand {
         @Override
-        public Result apply(@Nullable Value found, State state) {
+        public Result apply(@Nullable Value found, KeyState state) {
             Revision<HashEditor> hash = Value.hashRevision(found);
             if (onlyNew && hash.buffer().lengthOf(fields.get(0).name()) > 0) {
                 return Result.of(Status.NOT_DONE);
@@ -86,12 +86,12 @@ public sealed interface HashCommand extends Command {
     }
 
     /**
-     * Removes fields, and the key with the last one; {@link Result#number()} is how many there were,
-     * {@link Status#NOT_DONE} says none.
+     * Removes fields, and the key with its last field. {@link Result#number()} is the number removed;
+     * {@link Status#NOT_DONE} means none.
      */
-    record DeleteFields(Key key, List<byte[]> names) implements HashCommand {
+    record DeleteFields(NamespacedKey key, List<byte[]> names) implements HashCommand {
         @Override
-        public Result apply(@Nullable Value found, State state) {
+        public Result apply(@Nullable Value found, KeyState state) {
             Revision<HashEditor> hash = Value.hashRevision(found);
             HashEditor present = hash.buffer();
             if (names.stream().allMatch(name -> present.lengthOf(name) == 0)) {
@@ -110,18 +110,18 @@ public sealed interface HashCommand extends Command {
         }
     }
 
-    /** Adds to the whole number that a field has, 0 if there is none, as {@link Command.Add} does. */
-    record AddToField(Key key, byte[] name, long by) implements HashCommand {
+    /** Increments an integer field, like {@link Command.Add}. A missing field counts as 0. */
+    record AddToField(NamespacedKey key, byte[] name, long by) implements HashCommand {
         @Override
-        public Result apply(@Nullable Value found, State state) {
+        public Result apply(@Nullable Value found, KeyState state) {
             Revision<HashEditor> hash = Value.hashRevision(found);
             byte[] text = hash.buffer().get(name);
-            Long number = text == null ? (Long) 0L : Numbers.parseLong(text);
+            Long number = text == null ? (Long) 0L : NumericValues.parseLong(text);
             if (number == null) {
                 return Result.of(Status.NOT_A_NUMBER);
             }
             long sum = number + by;
-            if (Numbers.isOverflow(number, by, sum)) {
+            if (NumericValues.isOverflow(number, by, sum)) {
                 return Result.of(Status.OVERFLOW);
             }
             byte[] digits = Long.toString(sum).getBytes(StandardCharsets.US_ASCII);
@@ -135,17 +135,17 @@ public sealed interface HashCommand extends Command {
         }
     }
 
-    /** Likewise to a decimal number; {@link Result#value()} is the sum as it is stored. */
-    record AddDecimalToField(Key key, byte[] name, BigDecimal by) implements HashCommand {
+    /** Increments a decimal field. {@link Result#value()} is the sum as stored. */
+    record AddDecimalToField(NamespacedKey key, byte[] name, BigDecimal by) implements HashCommand {
         @Override
-        public Result apply(@Nullable Value found, State state) {
+        public Result apply(@Nullable Value found, KeyState state) {
             Revision<HashEditor> hash = Value.hashRevision(found);
             byte[] text = hash.buffer().get(name);
-            BigDecimal number = text == null ? BigDecimal.ZERO : Numbers.parseDecimal(text);
+            BigDecimal number = text == null ? BigDecimal.ZERO : NumericValues.parseDecimal(text);
             if (number == null) {
                 return Result.of(Status.NOT_A_NUMBER);
             }
-            byte[] sum = Numbers.format(number.add(by));
+            byte[] sum = NumericValues.format(number.add(by));
             Value answer = Value.of(sum, null, state.now(), Value.NEVER, 0);
             Write write = set(key, found, hash, new Field(name, sum), state);
             return write == null ? Result.of(Status.TOO_LONG) : Result.done(answer, 0, write);

@@ -16,27 +16,27 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every protocol of the server speaks to. No method waits: each answers through a future, which may be complete
- * when it is returned. Futures end with a {@link ServiceException} if the request was not carried out, or nobody knows.
- * They complete on a thread of the service, which whoever depends on them must not hold up.
+ * The key-value interface behind every protocol of the server. No method blocks: results are futures, which may already
+ * be complete. They fail with a {@link ServiceException} if the request was not executed or its outcome is unknown.
+ * They complete on a service thread, which callbacks must not block.
  */
 public interface KeyValueService extends AutoCloseable {
 
-    /** How many replicas have to agree. On one machine there is one, and all levels are the same. */
+    /** How many replicas must agree. On a standalone server all levels are equivalent. */
     enum Consistency {
         /**
-         * Reads what this node has, however old that is. Writes as {@link #QUORUM} does; but in a cluster where nobody
-         * leads, a node takes a single put or delete without a condition by itself: {@link Result.Status#HANDED_OFF}.
+         * Reads the local replica, however stale. Writes like {@link #QUORUM}, except that a node without a leader
+         * accepts a single unconditional put or delete on its own: {@link Result.Status#HANDED_OFF}.
          */
         ONE,
-        /** Reads see every write that was acknowledged before; writes are on the disks of a majority. */
+        /** Reads see every previously acknowledged write. Writes are durable on a majority. */
         QUORUM,
-        /** Reads as {@link #QUORUM} does. Writes are acknowledged when all replicas have them. */
+        /** Reads like {@link #QUORUM}. Writes are acknowledged once all replicas have them. */
         ALL
     }
 
     /** {@return the value of a key, or null} */
-    CompletableFuture<@Nullable Value> get(Key key, Consistency consistency);
+    CompletableFuture<@Nullable Value> get(NamespacedKey key, Consistency consistency);
 
     /**
      * Applies a transaction; its outcome is durable when the future completes. At {@link Consistency#ONE} a write may
@@ -45,16 +45,16 @@ public interface KeyValueService extends AutoCloseable {
     CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency);
 
     /**
-     * Carries out commands that only happen to be sent together: another one may come in between. They have to lie in
-     * one {@linkplain #shard shard}.
+     * Executes commands that were merely sent together and need no isolation. They must be in one {@linkplain #shard
+     * shard}.
      */
     default CompletableFuture<Outcome> executeTogether(Transaction transaction, Consistency consistency) {
         return execute(transaction, consistency);
     }
 
     /**
-     * Carries out commands that have nothing to do with each other, wherever their keys lie. The outcome has a result
-     * for each; if the future fails, some of them may have taken effect.
+     * Executes independent commands, which may span shards. The outcome has a result for each. If the future fails,
+     * some may have been applied.
      */
     default CompletableFuture<Outcome> executeEach(List<Command> commands, Consistency consistency) {
         Map<Integer, List<Integer>> places = new LinkedHashMap<>();
@@ -80,15 +80,15 @@ public interface KeyValueService extends AutoCloseable {
         return CompletableFuture.allOf(parts).thenApply(done -> new Outcome(true, -1, List.of(results)));
     }
 
-    /** Says what {@link #call} runs here. All nodes of a cluster have the same. */
+    /** Sets the procedure that {@link #call} runs. It must be the same on all nodes of a cluster. */
     default void serve(Procedure procedure) {}
 
     /**
-     * Has the {@link Procedure} run where the shard of its keys is led: for the first of these calls, and behind it for
-     * as many of the next ones as can go to the disk together with it. Completes with the answer to each of them, when
-     * all that they have written is durable; the others were not begun.
+     * Runs the {@link Procedure} on the leader of the keys' shard, for the first call and as many of the following ones
+     * as can be committed with it. Completes with their results once their writes are durable. The remaining calls were
+     * not started.
      *
-     * @param calls of one client, all with keys of one {@linkplain #shard shard}
+     * @param calls the calls of one client, all with keys in one {@linkplain #shard shard}
      */
     default CompletableFuture<List<byte[]>> call(List<Procedure.Call> calls) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
@@ -100,7 +100,7 @@ public interface KeyValueService extends AutoCloseable {
     }
 
     /** Prepares a chunked value that a procedure has read for {@link #open}, given a key of the same slot. */
-    default void locate(Key key, Value value) {}
+    default void locate(NamespacedKey key, Value value) {}
 
     /** Sends a query to all peers, and completes with their replies. That of an unreachable peer is empty. */
     default CompletableFuture<List<byte[]>> survey(byte[] query) {
@@ -111,50 +111,50 @@ public interface KeyValueService extends AutoCloseable {
     default void answerSurveys(UnaryOperator<byte[]> responder) {}
 
     /**
-     * Refuses a value before it is uploaded if it would exceed the quota of its namespace. A cluster checks this only
-     * as the chunks arrive.
+     * Rejects a value before it is uploaded if it would exceed its namespace's quota. A cluster checks this only as the
+     * chunks arrive.
      *
      * @throws ServiceException with {@link ServiceException.Reason#QUOTA_EXCEEDED}
      */
-    default void requireRoom(Key key, long length) {}
+    default void requireRoom(NamespacedKey key, long length) {}
 
     /**
-     * Brings a message to those who {@linkplain #hear listen} on the other nodes of a cluster: once or, if a node does
-     * not answer or is too busy, not at all. Messages of one thread come in their order.
+     * Sends a message to the {@linkplain #setMessageListener listeners} on the other nodes, at most once: it is dropped
+     * if a node is unreachable or overloaded. Messages from one thread arrive in order.
      */
-    default void publish(Message message) {}
+    default void publish(PubSubMessage message) {}
 
-    /** Says who is told what other nodes {@linkplain #publish publish}; he must not wait. */
-    default void hear(Consumer<Message> listener) {}
+    /** Sets the listener for messages that other nodes {@linkplain #publish publish}. It must not block. */
+    default void setMessageListener(Consumer<PubSubMessage> listener) {}
 
-    /** {@return the number of the part of a cluster that has a key; everywhere the same as long as there is one} */
-    default int shard(Key key) {
+    /** {@return the number of the shard that owns a key; constant if there is only one shard} */
+    default int shard(NamespacedKey key) {
         return 0;
     }
 
-    /** {@return whether there are several, so that what happens at one point in time has to lie in one slot} */
-    default boolean isDivided() {
+    /** {@return whether there are several shards, so that atomic operations must stay within one slot} */
+    default boolean isSharded() {
         return false;
     }
 
-    /** {@return the parts of a cluster, and where they are; none if there is no cluster} */
+    /** {@return the shards and their placement; empty for a standalone server} */
     default List<ShardInfo> shardList() {
         return List.of();
     }
 
-    /** Begins to read a {@linkplain Value#isLong() long value} that {@link #get} has returned. */
+    /** Opens a {@linkplain Value#isChunked() chunked value} returned by {@link #get} for reading. */
     Download open(Value value);
 
-    /** Begins to write a value of any length. */
-    Upload upload(Key key, Consistency consistency);
+    /** Starts an upload of a value of any length. */
+    Upload upload(NamespacedKey key, Consistency consistency);
 
     /**
-     * Lists keys in the order of their unsigned bytes.
+     * Lists keys in unsigned byte order.
      *
-     * @param prefix what they begin with; empty for all
-     * @param after where an earlier page has ended, or null to begin at the beginning
-     * @param limit how many at most, 1 or more; a page of long keys or values may be shorter
-     * @param values whether their values are wanted too
+     * @param prefix the key prefix; empty for all keys
+     * @param after the end of the previous page, or null for the first page
+     * @param limit the maximum number of keys, at least 1; a page of large keys or values may have fewer
+     * @param values whether to include values
      */
     CompletableFuture<Page> list(
             Namespace namespace,
@@ -165,21 +165,22 @@ public interface KeyValueService extends AutoCloseable {
             Consistency consistency);
 
     /**
-     * Waits until keys have changed behind a cursor. Ends with a {@link io.stave.ChangesLostException} if that is too
-     * old, or of other data.
+     * Waits for changes after a cursor. Fails with a {@link io.stave.ChangesLostException} if the cursor is too old or
+     * belongs to other data.
      */
     CompletableFuture<ChangedKeys> changes(ChangedKeys.Query query);
 
     /**
-     * Says who hears what is done to keys, once it is durable and in that order; he must not wait. In a cluster that is
-     * heard on the node that leads the key's shard.
+     * Sets the listeners for key events, which are delivered in order once durable. Listeners must not block. In a
+     * cluster, events fire on the leader of the key's shard.
      *
-     * @param applied is given each transaction with what became of it; null for nobody
-     * @param expired is given each key when it has expired, in less than a second; null for nobody
+     * @param applied receives each transaction with its outcome; may be null
+     * @param expired receives each key within a second of its expiry; may be null
      */
-    default void listen(@Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<Key> expired) {}
+    default void listen(
+            @Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<NamespacedKey> expired) {}
 
-    /** The server is about to stop: whoever waits for changes is answered now. */
+    /** Completes all pending waits for changes, because the server is stopping. */
     default void endWaits() {}
 
     /** Counts the keys of a namespace. */
@@ -188,62 +189,59 @@ public interface KeyValueService extends AutoCloseable {
     /** Lists the namespaces that have keys. */
     CompletableFuture<List<Namespace>> namespaces();
 
-    /** Deletes all keys that a namespace has when this is called. */
+    /** Deletes all keys that a namespace holds at the time of the call. */
     CompletableFuture<Long> clear(Namespace namespace);
 
     /**
-     * Takes a checkpoint beside the store, or brings the one there up to date: all that was acknowledged before the
-     * call, in a store of its own.
+     * Creates or updates the checkpoint next to the store: a separate store with every write acknowledged before the
+     * call.
      */
     CompletableFuture<CheckpointReport> checkpoint();
 
-    /** {@return whether requests are carried out, and what to do if not} */
+    /** {@return whether requests are being served, and what to do if not} */
     StoreHealth health();
 
-    /** {@return figures of the store, or of all that have data here: one for each shard, where there are several} */
+    /** {@return the statistics of the store, summed over the local shards if there are several} */
     Stats stats();
 
-    /** {@return how many replicas hold what was acknowledged} */
+    /** {@return the number of replicas that hold a write acknowledged at this level} */
     int replicas(Consistency consistency);
 
-    /** {@return the time by which keys expire, in milliseconds since 1970; in a cluster that of most nodes} */
+    /** {@return the time used for expiry, in epoch milliseconds; in a cluster, that of the majority} */
     default long now() {
         return System.currentTimeMillis();
     }
 
-    /** {@return how the nodes of the cluster are, this one first; none if there is no cluster} */
+    /** {@return the state of the cluster's nodes, this one first; empty for a standalone server} */
     default List<MemberState> members() {
         return List.of();
     }
 
     /**
-     * Completes with how many replicas have what was acknowledged before the call: when there are as many as wanted, or
-     * no more can come, or the time is up.
+     * Completes with the number of replicas that hold all previously acknowledged writes, once it reaches
+     * {@code wanted}, cannot grow further, or the timeout passes.
      */
     CompletableFuture<Integer> replicas(int wanted, long millis);
 
-    /**
-     * {@return for how many milliseconds this node may have missed writes, so that reads at {@link Consistency#ONE} do
-     * not see them} To be asked before the read that it is about.
-     */
+    /** {@return the maximum staleness of a read at {@link Consistency#ONE}, in milliseconds} Call before the read. */
     long lag();
 
-    /** Adds figures of the store to a registry. */
+    /** Registers the store's metrics. */
     void bindTo(MeterRegistry registry);
 
-    /** Ends what is under way, forces and closes the store. */
+    /** Ends pending operations, then syncs and closes the store. */
     @Override
     void close();
 
     /**
-     * Some keys in order.
+     * A page of keys in order.
      *
-     * @param items the keys, with their values if those were asked for
-     * @param next what to give as {@code after} for the next page; null if there is none
+     * @param items the keys, with their values if requested
+     * @param next the {@code after} argument for the next page, or null on the last
      */
     record Page(List<Item> items, byte @Nullable [] next) {
 
-        /** The same with the times of its values by another clock, which is ahead by so many milliseconds. */
+        /** Returns the page with the times of its values shifted forward by {@code millis}. */
         public Page ahead(long millis) {
             return millis == 0
                     ? this
@@ -251,7 +249,7 @@ public interface KeyValueService extends AutoCloseable {
         }
     }
 
-    /** A key of a page, and its value if that was asked for. */
+    /** A listed key, with its value if requested. */
     record Item(byte[] key, @Nullable Value value) {
 
         private Item ahead(long millis) {
@@ -259,14 +257,14 @@ public interface KeyValueService extends AutoCloseable {
         }
     }
 
-    /** A long value that is read piece by piece, from any position. To be closed. */
+    /** A random-access reader of a chunked value. Must be closed. */
     interface Download extends AutoCloseable {
 
         /**
-         * Reads some bytes: as many as asked for, or fewer where a chunk ends.
+         * Reads up to {@code length} bytes, stopping at the end of a chunk.
          *
-         * @param position from the start of the value; less than its length
-         * @param length 1 or more
+         * @param position an offset less than the value's length
+         * @param length at least 1
          */
         CompletableFuture<byte[]> read(long position, int length);
 
@@ -274,20 +272,20 @@ public interface KeyValueService extends AutoCloseable {
         void close();
     }
 
-    /** A value that arrives piece by piece; nobody sees it before it is committed. To be closed. */
+    /** A value being written in chunks, invisible until it is committed. Must be closed. */
     interface Upload extends AutoCloseable {
 
         /**
-         * Adds bytes, once the future of the last call has completed.
+         * Adds a chunk. The previous call's future must have completed.
          *
-         * @param piece exactly {@link Value#CHUNK_LENGTH} bytes, or fewer if it is the last; not to be changed
+         * @param piece exactly {@link Value#CHUNK_LENGTH} bytes, or fewer for the last; must not be modified
          */
         CompletableFuture<@Nullable Void> add(byte[] piece);
 
-        /** Makes what was added the value of the key, as {@link Command.Put} does. */
+        /** Sets the key to the uploaded value, like {@link Command.Put}. */
         CompletableFuture<Result> commit(@Nullable String contentType, long expiry, Condition condition);
 
-        /** Gives up what was not committed. */
+        /** Discards the upload unless it was committed. */
         @Override
         void close();
     }

@@ -4,13 +4,13 @@ import io.stave.server.service.ServiceException.Reason;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
-/** A part of the service with keys of its own. Exists as soon as a key is put into it. */
+/** A separate key space. It exists as soon as a key is put into it. */
 public final class Namespace {
 
-    /** Where keys are if nobody says otherwise; Redis clients know it as database 0. */
+    /** The default namespace, which Redis clients know as database 0. */
     public static final Namespace DEFAULT = new Namespace("default", new byte[] {0});
 
-    /** How many characters a name has at most. */
+    /** The maximum length of a name. */
     public static final int MAX_LENGTH = 64;
 
     private static final String DEFAULT_AS_NUMBER = "0";
@@ -25,9 +25,9 @@ public final class Namespace {
     }
 
     /**
-     * Finds a namespace by its name.
+     * Returns the namespace with this name.
      *
-     * @throws ServiceException if it has other characters than letters, digits, {@code . _ -}, or more than 64
+     * @throws ServiceException unless the name has 1 to 64 letters, digits or {@code . _ -}
      */
     public static Namespace of(String name) {
         if (name.equals(DEFAULT.name) || name.equals(DEFAULT_AS_NUMBER)) {
@@ -35,7 +35,8 @@ public final class Namespace {
         }
         if (!NAME.matcher(name).matches()) {
             throw new ServiceException(
-                    Reason.INVALID_NAMESPACE, "a namespace has 1 to 64 letters, digits, dots, hyphens or underscores");
+                    Reason.INVALID_NAMESPACE,
+                    "a namespace must have 1 to 64 letters, digits, dots, hyphens or underscores");
         }
         byte[] characters = name.getBytes(StandardCharsets.US_ASCII);
         byte[] prefix = new byte[1 + characters.length];
@@ -44,12 +45,11 @@ public final class Namespace {
         return new Namespace(name, prefix);
     }
 
-    /** {@return the name, as people write it} */
     public String name() {
         return name;
     }
 
-    /** What its keys begin with in the store: the length of the name, then the name; 0 alone for the default one. */
+    /** The prefix of its stored keys: the name's length, then the name. A single 0 for the default namespace. */
     public byte[] prefix() {
         return prefix;
     }

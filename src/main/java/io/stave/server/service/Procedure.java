@@ -4,67 +4,67 @@ import io.stave.server.service.Transaction.Outcome;
 import java.util.List;
 
 /**
- * What a server does with keys at one point in time beyond single {@link Command}s, such as a script. The node that
- * leads the shard of the keys runs it, and replicas never do: what it has read goes to the log as conditions, and what
- * it has written as commands. So neither a clock nor a random number can make replicas differ.
+ * Server-side logic, such as a script, that accesses keys atomically beyond single {@link Command}s. Only the leader of
+ * the keys' shard runs it: its reads are logged as conditions and its writes as commands. So clocks and random numbers
+ * cannot make replicas diverge.
  */
 @FunctionalInterface
 public interface Procedure {
 
     /**
-     * Does it, on a thread that may take a while. It is done again if others have changed what it has read.
+     * Runs the procedure on a thread that may block. It is rerun if keys that it read have changed.
      *
-     * @param request what the caller has given; not to be changed
-     * @return the answer, which the caller gets once all that was written is durable
-     * @throws ServiceException if nothing is to be written
+     * @param request the caller's input; must not be modified
+     * @return the result, which the caller receives once all writes are durable
+     * @throws ServiceException to abort without writing
      */
     byte[] run(byte[] request, Data data);
 
-    /** The keys as they were when it began, and as it has changed them. For one thread. */
+    /** The procedure's view of the keys: their state at its start plus its own writes. Not thread-safe. */
     interface Data {
 
-        /** {@return the time of day in milliseconds since 1970, which stands still meanwhile} */
+        /** {@return the wall-clock time in epoch milliseconds, frozen for the run} */
         long timeOfDay();
 
         /**
-         * Carries out commands at one point in time.
+         * Executes commands atomically.
          *
-         * @throws ServiceException if none of them is carried out
+         * @throws ServiceException if none was executed
          */
         Outcome execute(List<Command> commands);
 
         /**
-         * Has something done once all that was written is durable; not at all if that does not come to be.
+         * Registers an action to run once the writes are durable. It is dropped if they never are.
          *
-         * @param bytes how much memory it takes until then
+         * @param bytes the memory that it holds until then
          */
         void afterwards(long bytes, Runnable action);
 
-        /** Gives up all that was written, and was to be done afterwards. */
+        /** Discards all writes and registered actions. */
         void clear();
 
-        /** {@return how many bytes of memory it takes what was read and written} */
+        /** {@return the memory held by the reads and writes so far} */
         long bytesHeld();
 
         /**
-         * {@return whether others wait for its end} Then it gives up after a few milliseconds, with
-         * {@link ServiceException.Reason#BUSY}, and is run again when nobody does.
+         * {@return whether other work is waiting for this run} If so, it should give up after a few milliseconds with
+         * {@link ServiceException.Reason#BUSY}, and is rerun where it blocks nothing.
          */
-        boolean isHurried();
+        boolean isContended();
     }
 
     /**
-     * A request to run it.
+     * A request to run the procedure.
      *
-     * @param keys it uses, as far as they are known; with several shards they lie in one slot
-     * @param onlyReads whether it writes nothing, so that it may be run again if nobody knows what became of it
-     * @param id if not 0, calls that begin with this one take effect once, however often they are sent in a minute
-     * @param isRepeated whether it was sent before, and may still be on its way
+     * @param keys the keys known in advance; in a sharded cluster they must be in one slot
+     * @param onlyReads whether it is read-only, and so safe to retry after an unknown outcome
+     * @param id if nonzero, a batch starting with this call is applied only once, even if resent within a minute
+     * @param isRepeated whether this is a retry, whose original may still be in flight
      */
-    record Call(List<Key> keys, byte[] request, boolean onlyReads, long id, boolean isRepeated) {
+    record Call(List<NamespacedKey> keys, byte[] request, boolean onlyReads, long id, boolean isRepeated) {
 
-        /** One that is sent once. */
-        public Call(List<Key> keys, byte[] request, boolean onlyReads) {
+        /** A call that is not retried. */
+        public Call(List<NamespacedKey> keys, byte[] request, boolean onlyReads) {
             this(keys, request, onlyReads, 0, false);
         }
     }

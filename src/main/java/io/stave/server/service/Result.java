@@ -1,28 +1,30 @@
 package io.stave.server.service;
 
-import io.stave.server.service.State.Write;
+import io.stave.server.service.KeyState.Write;
 import org.jspecify.annotations.Nullable;
 
-/** What became of a command. */
+/** The result of a command. */
 public final class Result {
 
-    /** How a command can end. The order is that of the numbers in stored answers: new ones go to the end. */
+    /** The outcome of a command. Ordinals are stored in results, so add new constants at the end. */
     public enum Status {
-        /** It did what it says. */
+        /** The command was applied. */
         DONE,
         /** Its condition did not hold, or there was nothing to do. */
         NOT_DONE,
-        /** There is no such key. */
+        /** The key does not exist. */
         ABSENT,
-        /** The value is no number of the kind, or the sum would be none. */
+        /** The value, or the sum, is not a number of the required kind. */
         NOT_A_NUMBER,
         /** The sum does not fit into 64 bits. */
         OVERFLOW,
-        /** Values longer than {@link Value#CHUNK_LENGTH} are put and read, but not changed in part. */
+        /** Values longer than {@link Value#CHUNK_LENGTH} can be put and read, but not modified in part. */
         TOO_LONG,
-        /** The node keeps it until somebody leads the cluster; {@link #number()} is how many nodes do. */
+        /**
+         * The write is stored until the cluster has a leader. {@link #number()} is the number of nodes that hold it.
+         */
         HANDED_OFF,
-        /** The key has a value of another {@linkplain Value.Type type} than the command is about. */
+        /** The key's value has the wrong {@linkplain Value.Type type} for the command. */
         WRONG_TYPE
     }
 
@@ -50,7 +52,7 @@ public final class Result {
         return new Result(Status.NOT_DONE, null, number, null);
     }
 
-    /** {@return what is said of a write that so many nodes keep for the cluster} */
+    /** {@return the result of a hand-off that is stored on this many nodes} */
     public static Result handedOff(int nodes) {
         return new Result(Status.HANDED_OFF, null, nodes, null);
     }
@@ -63,24 +65,24 @@ public final class Result {
         return new Result(Status.DONE, value, number, null);
     }
 
-    /** An answer that was given before, to the same request. */
-    public static Result again(Status status, long number, @Nullable Write write) {
+    /** The stored result of an earlier execution of the same request. */
+    public static Result replayed(Status status, long number, @Nullable Write write) {
         return new Result(status, null, number, write);
     }
 
-    /** An answer that another node gave. */
+    /** A result received from another node. */
     public static Result received(Status status, @Nullable Value value, long number, long version) {
-        Write write = version == 0 ? null : new Write(Key.ofService(Key.SERVICE), null);
+        Write write = version == 0 ? null : new Write(NamespacedKey.internal(NamespacedKey.SERVICE), null);
         if (write != null) {
-            write.numbered(version);
+            write.setVersion(version);
         }
         return new Result(status, value, number, write);
     }
 
     /**
-     * The same with its times by another clock, which is ahead by so many milliseconds.
+     * Returns the result with its times shifted forward by {@code millis}.
      *
-     * @param isTime whether {@link #number()} is one
+     * @param isTime whether {@link #number()} is a time
      */
     Result ahead(long millis, boolean isTime) {
         return new Result(
@@ -95,27 +97,26 @@ public final class Result {
         return new Result(status, null, number, write);
     }
 
-    /** What it wrote, if anything. */
+    /** The command's write, or null. */
     public @Nullable Write write() {
         return write;
     }
 
-    /** {@return how it ended} */
     public Status status() {
         return status;
     }
 
-    /** {@return whether it did what it says} */
+    /** {@return whether the command was applied} */
     public boolean done() {
         return status == Status.DONE;
     }
 
-    /** {@return the value that was read, or the one that was replaced if it was asked for} */
+    /** {@return the value that was read or, if requested, the one that was replaced} */
     public @Nullable Value value() {
         return value;
     }
 
-    /** {@return the new value of a counter, the new length of what was changed in part, or when a put value expires} */
+    /** {@return the new value of a counter, the new length after a partial write, or the expiry of a put} */
     public long number() {
         return number;
     }

@@ -6,61 +6,59 @@ import io.stave.StoreFullException;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** Why a request was not carried out, in a sentence for the user and a reason for the protocol. */
+/** Thrown when a request fails, with a message for the user and a reason for the protocol layer. */
 public final class ServiceException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
 
-    /** The reasons there are. But for {@link #OUTCOME_UNKNOWN}, nothing was changed. */
+    /** The cause of a failure. Except for {@link #OUTCOME_UNKNOWN}, nothing was changed. */
     public enum Reason {
         INVALID_NAMESPACE,
         KEY_TOO_LONG,
         VALUE_TOO_LONG,
-        /** An idempotency key came again with another request. */
+        /** An idempotency key was reused for a different request. */
         IDEMPOTENCY_KEY_REUSED,
-        /** The namespace has no space left. */
+        /** The namespace has exceeded its storage quota. */
         QUOTA_EXCEEDED,
-        /** Too much is under way; the same request may be sent again soon. */
+        /** The server is overloaded. The request can be retried soon. */
         BUSY,
-        /** The disk is full; deletes are taken, and puts again when there is space. */
+        /** The disk is full. Deletes are accepted, and puts resume when there is space. */
         DISK_FULL,
-        /** The disk or the store is in trouble, or the store is being opened; may pass by itself. */
+        /** The disk or store has failed, or the store is being opened. This may be transient. */
         UNAVAILABLE,
-        /** What is stored under the key does not verify. */
+        /** The key's stored data is corrupt. */
         DAMAGED,
-        /** The write may have taken effect or not. */
+        /** The write may or may not have been applied. */
         OUTCOME_UNKNOWN,
-        /** What is to happen at one point in time is about keys of several slots, in a cluster of several shards. */
+        /** An atomic operation spans several slots of a sharded cluster. */
         CROSS_SLOT,
-        /** Another shard has the key by now. The cluster then asks that one by itself, and no client hears of it. */
+        /** The key has moved to another shard. The cluster reroutes the request, so clients never see this. */
         MOVED
     }
 
     private final Reason reason;
 
-    /** Creates it with a sentence that says what happened and, if anything helps, what to do. */
+    /** Creates the exception. The message says what happened and, if anything helps, what to do. */
     public ServiceException(Reason reason, String message) {
         this(reason, message, null);
     }
 
-    /** Likewise, with what it came from. */
     public ServiceException(Reason reason, String message, @Nullable Throwable cause) {
-        // No stack trace: it is an answer, and a busy server gives many.
+        // No stack trace: this is an ordinary response, and a busy server produces many.
         super(message, cause, false, false);
         this.reason = reason;
     }
 
-    /** {@return the reason} */
     public Reason reason() {
         return reason;
     }
 
-    /** {@return why a future has failed, without what futures wrap it into} */
+    /** {@return the cause of a future's failure, unwrapped from any {@code CompletionException}} */
     public static Throwable cause(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
-    /** {@return what a failure means to the user where nothing was written} */
+    /** {@return the user-facing exception for a failure that wrote nothing} */
     public static ServiceException refusal(Throwable failure) {
         if (failure instanceof ServiceException known) {
             return known;
@@ -68,7 +66,7 @@ public final class ServiceException extends RuntimeException {
         String message = String.valueOf(failure.getMessage());
         if (failure instanceof StoreFullException) {
             String full =
-                    "the disk is full; nothing was written. Deletes are taken, and writes again when there is space";
+                    "the disk is full; nothing was written. Deletes are accepted, and writes resume when there is space";
             return new ServiceException(Reason.DISK_FULL, full, failure);
         }
         if (failure instanceof CorruptionException || failure instanceof KeyCollisionException) {

@@ -6,19 +6,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A part of a cluster's data, and where it is.
+ * A shard and the placement of its replicas.
  *
- * @param slots whose keys it has
- * @param isLed whether the first of the nodes leads it; if not, nobody does as far as is known
- * @param nodes that have a replica, {@code host:port} as in {@link MemberState#node()}; those that vote come first
- * @param voters how many of them do
+ * @param slots the slots that it owns
+ * @param isLed whether the first node is its leader; if not, no leader is known
+ * @param nodes the nodes with a replica, voters first, as in {@link MemberState#node()}
+ * @param voters the number of voters
  */
 public record ShardInfo(int number, Slots slots, boolean isLed, List<String> nodes, int voters) {
 
-    /** How many replicas of a shard vote, if there are that many nodes. */
+    /** The number of voting replicas per shard, given enough nodes. */
     public static final int REPLICAS = 3;
 
-    /** {@return whether every node has it, as all data is before it is spread} */
+    /** {@return whether this is the initial shard, which every node replicates} */
     public boolean isEverywhere() {
         return number == 1;
     }
@@ -51,7 +51,7 @@ public record ShardInfo(int number, Slots slots, boolean isLed, List<String> nod
                         + numbers.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    /** {@return how many more nodes may be lost, whichever, until some requests wait; negative if some do by now} */
+    /** {@return how many more arbitrary nodes can fail before some requests block; negative if some already do} */
     public static int spare(List<MemberState> members, List<ShardInfo> shards) {
         Set<String> well = members.stream()
                 .filter(member -> member.answers() && member.problem().isEmpty())

@@ -6,24 +6,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A range of the 16,384 slots among which keys are spread. A cluster of several shards gives each of them a range. The
- * slot of a key is that of Redis Cluster: CRC-16 of the key, or of the part between its first braces.
+ * A range of the 16,384 hash slots. Each shard of a cluster owns one range. As in Redis Cluster, a key's slot is the
+ * CRC-16 of the key, or of the hash tag between its first braces.
  *
- * @param from the first
- * @param to the one behind the last
+ * @param from the first slot, inclusive
+ * @param to the end slot, exclusive
  */
 public record Slots(int from, int to) {
 
-    /** How many there are. */
+    /** The total number of slots. */
     public static final int COUNT = 16_384;
 
-    /** Where a replica keeps which slots it has; all if there is no such record. */
-    public static final Key KEY = Key.ofServers("slots");
+    /** The record that stores a replica's range. If it is absent, the replica owns all slots. */
+    public static final NamespacedKey KEY = NamespacedKey.clusterRecord("slots");
 
-    /** All of them. */
+    /** The range of all slots. */
     public static final Slots ALL = new Slots(0, COUNT);
 
-    /** What {@link #of} says of a record that belongs to the service, and lies in no slot. */
+    /** The slot that {@link #of} returns for internal records that belong to none. */
     public static final int NO_SLOT = -1;
 
     private static final int POLYNOMIAL = 0x1021;
@@ -40,11 +40,11 @@ public record Slots(int from, int to) {
         }
     }
 
-    /** {@return the slot of a key, or of that which a record is about} */
-    public static int of(Key key) {
-        Key subject = key.subject();
+    /** {@return the slot of a key or, for a per-key internal record, of its subject} */
+    public static int of(NamespacedKey key) {
+        NamespacedKey subject = key.subject();
         byte[] stored = subject.stored();
-        return subject.isOfService() ? NO_SLOT : of(stored, stored.length - subject.length(), stored.length);
+        return subject.isInternal() ? NO_SLOT : of(stored, stored.length - subject.length(), stored.length);
     }
 
     private static int of(byte[] bytes, int from, int to) {
@@ -72,9 +72,9 @@ public record Slots(int from, int to) {
     }
 
     /**
-     * {@return the slot of all keys of a transaction, or {@link #NO_SLOT} if it has none}
+     * {@return the common slot of a transaction's keys, or {@link #NO_SLOT} if none has a slot}
      *
-     * @throws ServiceException if there are several
+     * @throws ServiceException if they span several slots
      */
     public static int of(Transaction transaction) {
         int[] slot = {NO_SLOT};
@@ -82,37 +82,36 @@ public record Slots(int from, int to) {
         return slot[0];
     }
 
-    /** Likewise of some keys. */
-    public static int of(List<Key> keys) {
+    /** Returns the common slot of the keys, or throws. */
+    public static int of(List<NamespacedKey> keys) {
         int slot = NO_SLOT;
-        for (Key key : keys) {
+        for (NamespacedKey key : keys) {
             slot = same(slot, key);
         }
         return slot;
     }
 
-    private static int same(int slot, Key key) {
+    private static int same(int slot, NamespacedKey key) {
         int next = of(key);
         if (slot != NO_SLOT && next != NO_SLOT && next != slot) {
             throw new ServiceException(
                     Reason.CROSS_SLOT,
-                    "in a cluster of several shards, keys that are used together have to lie in one slot: give them "
-                            + "the same part in braces, as in {user7}name and {user7}mail");
+                    "in a sharded cluster, keys used together must be in one slot: give them the same hash tag in braces, as in {user7}name and {user7}mail");
         }
         return Math.max(slot, next);
     }
 
-    /** {@return whether a slot is one of these; records of the service are everywhere} */
+    /** {@return whether the range contains a slot} Internal records are in every range. */
     public boolean has(int slot) {
         return slot == NO_SLOT || slot >= from && slot < to;
     }
 
-    /** {@return whether a key lies in one of these} */
-    public boolean has(Key key) {
+    /** {@return whether the range contains a key} */
+    public boolean has(NamespacedKey key) {
         return equals(ALL) || has(of(key));
     }
 
-    /** {@return whether all keys of a transaction lie in them} */
+    /** {@return whether the range contains all keys of a transaction} */
     public boolean has(Transaction transaction) {
         if (equals(ALL)) {
             return true;
@@ -122,7 +121,7 @@ public record Slots(int from, int to) {
         return all[0];
     }
 
-    /** {@return what is left without some at the end or the beginning, maybe none; null if they are not there} */
+    /** {@return the possibly empty rest after removing a prefix or suffix, or null if {@code given} is neither} */
     @Nullable
     Slots without(Slots given) {
         if (given.from >= given.to || given.from < from || given.to > to) {
@@ -131,17 +130,16 @@ public record Slots(int from, int to) {
         return given.to == to ? new Slots(from, given.from) : given.from == from ? new Slots(given.to, to) : null;
     }
 
-    /** {@return how many there are} */
     public int count() {
         return to - from;
     }
 
-    /** As they are stored. */
+    /** The stored encoding. */
     public byte[] encode() {
         return ByteBuffer.allocate(2 * Integer.BYTES).putInt(from).putInt(to).array();
     }
 
-    /** Reads the record {@link #KEY}. */
+    /** Decodes the {@link #KEY} record. */
     public static Slots of(@Nullable Value record) {
         return record == null ? ALL : decode(ByteBuffer.wrap(record.bytes()));
     }

@@ -6,12 +6,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands that are applied at one point in time, with nothing else in between, and are durable together.
+ * Commands that are applied atomically and in isolation, and become durable together.
  *
- * @param commands in the order in which they take effect
- * @param requirements what must hold before the first of them; if it does not, nothing is done
- * @param allOrNothing whether the end of one command without {@link Result#done} undoes the others
- * @param idempotency what makes a repetition of this request recognised, or null
+ * @param commands the commands in execution order
+ * @param requirements the conditions checked before the first command; if one fails, nothing is applied
+ * @param allOrNothing whether a command that is not {@link Result#done} rolls back the others
+ * @param idempotency identifies retries of this request; may be null
  */
 public record Transaction(
         List<Command> commands,
@@ -19,20 +19,21 @@ public record Transaction(
         boolean allOrNothing,
         @Nullable Idempotency idempotency) {
 
-    /** A key and what must hold of it. */
-    public record Requirement(Key key, Condition condition) {}
+    /** A condition on a key. */
+    public record Requirement(NamespacedKey key, Condition condition) {}
 
     /**
-     * Marks a request so that it is carried out once, however often it is sent within a day.
+     * Identifies a request so that it is applied only once, however often it is sent within a day.
      *
-     * @param namespace whose requests share these keys
-     * @param key what the client has named the request, at most 255 bytes
-     * @param digest SHA-256 of what is asked for: another request under the same key is refused
+     * @param namespace the scope of the key
+     * @param key the client's name for the request, at most 255 bytes
+     * @param digest the request's SHA-256; a different request with the same key is rejected
      */
     public record Idempotency(Namespace namespace, byte[] key, byte[] digest) {}
 
     /** Always holds, so that every release applies a transaction that carries it as a marker. */
-    private static final Requirement CLEARING = new Requirement(Key.ofServers("clearing"), Condition.NONE);
+    private static final Requirement CLEARING =
+            new Requirement(NamespacedKey.clusterRecord("clearing"), Condition.NONE);
 
     /** {@return one batch of the deletes that clear a namespace} */
     public static Transaction clearing(List<Command> deletes) {
@@ -44,20 +45,18 @@ public record Transaction(
         return requirements.size() == 1 && requirements.get(0).equals(CLEARING);
     }
 
-    /** One command. */
+    /** A transaction with a single command. */
     public static Transaction of(Command command) {
         return new Transaction(List.of(command), List.of(), false, null);
     }
 
-    /** {@return whether it changes nothing, so that whoever has all that was acknowledged can answer it} */
+    /** {@return whether it is read-only, so that any up-to-date replica can serve it} */
     public boolean onlyReads() {
         return idempotency == null && commands.stream().allMatch(Command.Get.class::isInstance);
     }
 
-    /**
-     * {@return whether it may be sent again though nobody knows whether it has taken effect, for that changes no more}
-     */
-    public boolean mayBeRepeated() {
+    /** {@return whether it is safe to retry after an unknown outcome} */
+    public boolean isIdempotent() {
         return idempotency != null
                 || commands.stream()
                         .allMatch(command -> command instanceof Command.Get
@@ -66,8 +65,8 @@ public record Transaction(
     }
 
     /**
-     * {@return whether it only reads and deletes, which is what a full disk needs} The service may note that for a
-     * while, and servers may note what it takes to add a node with more space.
+     * {@return whether it is allowed on a full disk} That covers reads, deletes, expiring internal records, and the
+     * membership records needed to add a node with more space.
      */
     public boolean onlyFreesSpace() {
         return commands.stream()
@@ -75,17 +74,17 @@ public record Transaction(
                         || command instanceof Command.Delete
                         || command instanceof Command.DropChunks
                         || command instanceof Command.Put note
-                                && note.key().isOfService()
-                                && (note.hasTimes() || note.key().isAboutMembers()));
+                                && note.key().isInternal()
+                                && (note.hasTimes() || note.key().isMembershipRecord()));
     }
 
-    /** {@return whether it has expiries, which depend on when it takes effect} */
+    /** {@return whether it has expiries, which depend on when it is applied} */
     public boolean hasTimes() {
         return commands.stream().anyMatch(Command::hasTimes);
     }
 
-    /** {@return the same with its expiries as {@link Times} has them} */
-    public Transaction at(Times times) {
+    /** {@return the transaction with its expiries converted by {@link ExpiryTimeBase}} */
+    public Transaction at(ExpiryTimeBase times) {
         return hasTimes()
                 ? new Transaction(
                         commands.stream().map(command -> command.at(times)).toList(),
@@ -96,17 +95,17 @@ public record Transaction(
     }
 
     /**
-     * {@return the same for nodes that know strings alone}
+     * {@return the equivalent transaction for older nodes, which support only strings}
      *
-     * @throws ServiceException if it has a command that they do not know
+     * @throws ServiceException if they do not support one of its commands
      */
-    public Transaction ofStrings() {
+    public Transaction forStringOnlyNodes() {
         return new Transaction(
-                commands.stream().map(Command::ofStrings).toList(), requirements, allOrNothing, idempotency);
+                commands.stream().map(Command::forStringOnlyNodes).toList(), requirements, allOrNothing, idempotency);
     }
 
-    /** Names all keys that it is about, some of them maybe twice. */
-    void forEachKey(Consumer<Key> action) {
+    /** Visits every key that the transaction touches, possibly more than once. */
+    void forEachKey(Consumer<NamespacedKey> action) {
         requirements.forEach(requirement -> action.accept(requirement.key()));
         commands.forEach(command -> command.forEachKey(action));
     }
@@ -120,15 +119,15 @@ public record Transaction(
     }
 
     /**
-     * What became of a transaction.
+     * The outcome of a transaction.
      *
-     * @param applied whether the requirements held and, where that is asked for, all commands were done
-     * @param failed the place of the first requirement or command that did not, from 0, requirements first; else -1
-     * @param results one for each command that was tried
+     * @param applied whether the requirements held and, if {@code allOrNothing}, every command succeeded
+     * @param failed the index of the first failure, counting requirements before commands, or -1
+     * @param results one for each command that was attempted
      */
     public record Outcome(boolean applied, int failed, List<Result> results) {
 
-        /** {@return the same with its times by another clock, which is ahead by so many milliseconds} */
+        /** {@return the outcome with its times shifted forward by {@code millis}} */
         public Outcome ahead(long millis, List<Command> commands) {
             if (millis == 0) {
                 return this;

@@ -5,40 +5,40 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value and what is known of it. A long one does not hold its bytes but says where they are:
- * {@link KeyValueService#open} reads them.
+ * A value and its metadata. A chunked value holds only the location of its bytes; {@link KeyValueService#open} reads
+ * them.
  *
  * <p>A value that results from a partial update holds a {@link Revision} and assembles its bytes on demand. It must be
  * assembled before another thread sees it.
  */
 public final class Value {
 
-    /** The expiry of a value that has none. */
+    /** The expiry of a value that does not expire. */
     public static final long NEVER = 0;
 
-    /** Greatest length in bytes of a value that is kept whole, 1 MiB. A longer one lies in chunks of this length. */
+    /** The maximum length of an inline value, 1 MiB. Longer values are stored in chunks of this length. */
     public static final int CHUNK_LENGTH = 1 << 20;
 
     /**
-     * The chunks of a long value.
+     * A reference to the chunks of a value.
      *
-     * @param id what their keys begin with
-     * @param length of the whole value in bytes
+     * @param id the id in the chunks' keys
+     * @param length the total length in bytes
      */
     public record Chunks(long id, long length) {}
 
-    /** What a value is. The order is that of the numbers in stored values: new ones go to the end. */
+    /** The type of a value. Ordinals are stored, so add new constants at the end. */
     public enum Type {
-        /** Bytes, which mean nothing to the service; or a number, to the commands that add to one. */
+        /** Opaque bytes, which increment commands treat as a number. */
         STRING,
-        /** Fields with values of their own: {@link Hash}. */
+        /** Named fields with values, encoded by {@link Hash}. */
         HASH
     }
 
-    /** Greatest length of a content type in characters. */
+    /** The maximum length of a content type in characters. */
     public static final int MAX_CONTENT_TYPE = 255;
 
-    private static final byte[] ELSEWHERE = {};
+    private static final byte[] NO_BYTES = {};
 
     private final Type type;
 
@@ -75,27 +75,27 @@ public final class Value {
         return of(Type.STRING, bytes, contentType, written, expiry, version);
     }
 
-    /** A value whose bytes are in the form that its type has for them. */
+    /** Creates a value whose bytes are in the encoding of its type. */
     public static Value of(
             Type type, byte[] bytes, @Nullable String contentType, long written, long expiry, long version) {
         return new Value(type, bytes, null, contentType, written, expiry, version);
     }
 
     public static Value of(Chunks chunks, @Nullable String contentType, long written, long expiry, long version) {
-        return new Value(Type.STRING, ELSEWHERE, chunks, contentType, written, expiry, version);
+        return new Value(Type.STRING, NO_BYTES, chunks, contentType, written, expiry, version);
     }
 
-    /** {@return whether a content type can be kept: up to 255 printable ASCII characters} */
+    /** {@return whether a content type is valid: up to 255 printable ASCII characters} */
     public static boolean isContentType(String type) {
         return type.length() <= MAX_CONTENT_TYPE && type.chars().allMatch(c -> c >= ' ' && c < 0x7F);
     }
 
-    /** The number that a record of the service has in 8 bytes; 0 if there is no record. */
+    /** Decodes the 8-byte number in an internal record, or returns 0 for null. */
     public static long number(@Nullable Value record) {
         return record == null ? 0 : ByteBuffer.wrap(record.bytes()).getLong();
     }
 
-    /** This value, written again with other bytes. */
+    /** Returns a copy with different bytes, for a new write. */
     Value with(byte[] changed, long now) {
         return of(type, changed, contentType, now, expiry, 0);
     }
@@ -132,7 +132,7 @@ public final class Value {
         return value;
     }
 
-    /** This value, written again to expire at another time. */
+    /** Returns a copy with a different expiry, for a new write. */
     Value withExpiry(long changed) {
         return copy(written, changed, 0);
     }
@@ -168,14 +168,14 @@ public final class Value {
         return light;
     }
 
-    /** This value as one that is too long to be held: its bytes have to be asked for. */
+    /** Returns this value as if it were chunked, so that its bytes must be fetched separately. */
     public Value withoutBytes() {
         return chunks != null
                 ? this
-                : new Value(type, ELSEWHERE, new Chunks(0, length()), contentType, written, expiry, version);
+                : new Value(type, NO_BYTES, new Chunks(0, length()), contentType, written, expiry, version);
     }
 
-    /** This value with its times by another clock, which is ahead by so many milliseconds. */
+    /** Returns this value with its times shifted forward by {@code millis}. */
     public Value ahead(long millis) {
         if (millis == 0) {
             return this;
@@ -189,12 +189,12 @@ public final class Value {
         return type;
     }
 
-    /** {@return whether the bytes lie in chunks, so that {@link #bytes()} has none of them} */
-    public boolean isLong() {
+    /** {@return whether the value is stored in chunks, in which case {@link #bytes()} is empty} */
+    public boolean isChunked() {
         return chunks != null;
     }
 
-    /** {@return the bytes; the same array each time, not to be changed} */
+    /** {@return the backing array, which must not be modified} */
     public byte[] bytes() {
         if (bytes == null) {
             bytes = Objects.requireNonNull(revision).buffer().toBytes();
@@ -206,7 +206,7 @@ public final class Value {
         return chunks;
     }
 
-    /** {@return the length in bytes, also of a long value} */
+    /** {@return the length in bytes, even of a chunked value} */
     public long length() {
         return chunks == null ? inlineLength() : chunks.length();
     }
@@ -216,17 +216,17 @@ public final class Value {
         return bytes != null ? bytes.length : Objects.requireNonNull(revision).length();
     }
 
-    /** {@return what the value was put as, for example {@code image/png}; null if nobody said} */
+    /** {@return the content type, such as {@code image/png}, or null if none was given} */
     public @Nullable String contentType() {
         return contentType;
     }
 
-    /** {@return when it was put, in milliseconds since 1970} */
+    /** {@return the time of the write, in epoch milliseconds} */
     public long written() {
         return written;
     }
 
-    /** {@return from when on the key is absent, in milliseconds since 1970; or {@link #NEVER}} */
+    /** {@return the time at which the key expires, in epoch milliseconds, or {@link #NEVER}} */
     public long expiry() {
         return expiry;
     }
@@ -235,33 +235,33 @@ public final class Value {
         return expiry != NEVER && expiry <= now;
     }
 
-    /** {@return the version of the write that put it, 1 or more} */
+    /** {@return the version of the write, at least 1} */
     public long version() {
         return version;
     }
 
-    /** {@return what {@link #heldBy} was told; null if nothing} */
+    /** {@return the object passed to {@link #setHolder}, or null} */
     public @Nullable Object holder() {
         return holder;
     }
 
-    /** Notes where the chunks of a long value can be read, for a service that has them at several places. */
-    public void heldBy(Object place) {
+    /** Records where a chunked value can be read, for services with several stores. */
+    public void setHolder(Object place) {
         holder = place;
     }
 
-    /** Whether it was put under a condition, as far as that is noted. */
+    /** Whether it was written by a conditional put, where that is recorded. */
     public boolean isConditional() {
         return conditional;
     }
 
-    /** Notes that; before anybody else sees the value. */
-    public void underCondition() {
+    /** Marks the value as conditionally written. Call before publishing it. */
+    public void markConditional() {
         conditional = true;
     }
 
-    /** Says what the store has numbered this write; before anybody else sees the value. */
-    void numbered(long given) {
+    /** Sets the version that the store assigned. Call before publishing the value. */
+    void setVersion(long given) {
         version = given;
     }
 }

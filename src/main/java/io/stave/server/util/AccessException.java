@@ -1,6 +1,6 @@
 package io.stave.server.util;
 
-/** A request that its sender may not make. */
+/** Thrown when a request is not authenticated or not authorized. */
 public final class AccessException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
@@ -12,7 +12,7 @@ public final class AccessException extends RuntimeException {
         this.known = known;
     }
 
-    /** {@return whether a token was given and is right, so that another one is needed and not just one} */
+    /** {@return whether the token is valid but lacks permission, as opposed to missing or unknown} */
     public boolean known() {
         return known;
     }

@@ -5,15 +5,15 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the holder of a token may do.
+ * The permissions of a token.
  *
- * @param name what the token is called
- * @param right the most that is allowed; each right has those before it
- * @param namespace the only one it is good for; null for all
+ * @param name the token's name
+ * @param right its permission level
+ * @param namespace the namespace that it is limited to, or null for all
  */
 public record Grant(String name, Right right, @Nullable Namespace namespace) {
 
-    /** The rights, each with those before it. */
+    /** The permission levels. Each includes the previous ones. */
     public enum Right {
         READ,
         WRITE,
@@ -25,23 +25,22 @@ public record Grant(String name, Right right, @Nullable Namespace namespace) {
         }
     }
 
-    /** Of everybody, where no token was ever made. */
+    /** The permissions of every client while the server is open. */
     static final Grant ANYBODY = new Grant("anybody", Right.ADMIN, null);
 
     /**
-     * Checks a request.
+     * Authorizes a request.
      *
-     * @param needed what it takes
-     * @param wanted the namespace it is about; null for the server as a whole
+     * @param needed the required level
+     * @param wanted the request's namespace, or null for the whole server
      * @throws AccessException if it is not allowed
      */
     public void check(Right needed, @Nullable Namespace wanted) {
         if (right.compareTo(needed) < 0) {
-            throw new AccessException(true, "the token '" + name + "' may " + right + ", and this takes " + needed);
+            throw new AccessException(true, "the token '" + name + "' may " + right + ", but this requires " + needed);
         }
         if (namespace != null && (wanted == null || !namespace.equals(wanted))) {
-            throw new AccessException(
-                    true, "the token '" + name + "' is good for the namespace " + namespace + " alone");
+            throw new AccessException(true, "the token '" + name + "' is limited to the namespace " + namespace);
         }
     }
 }

@@ -1,4 +1,6 @@
-/** What all protocols ask before they carry out a request: who may do it, how often, and with how much memory. */
+/**
+ * The checks that every protocol applies before executing a request: access control, rate limits and the memory budget.
+ */
 @NullMarked
 package io.stave.server.util;
 

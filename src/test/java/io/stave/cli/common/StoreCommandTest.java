@@ -8,7 +8,7 @@ import io.stave.Durability;
 import io.stave.Stave;
 import io.stave.StoreLockedException;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.local.StandaloneService;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -20,18 +20,18 @@ class StoreCommandTest {
     private Path directory;
 
     @Test
-    void aServerNeedNotEndForABackup() {
-        LocalStore.open(directory, Durability.OS, Map.of()).close();
-        RuntimeException refusal = StoreCommand.explained(locked(), directory);
+    void lockedServerStoreSuggestsOnlineBackup() {
+        StandaloneService.open(directory, Durability.OS, Map.of()).close();
+        RuntimeException refusal = StoreCommand.explainLocked(locked(), directory);
         assertEquals(ExitCode.LOCKED, ((CommandException) refusal).exitCode());
         assertTrue(refusal.getMessage().contains("/api/v1/checkpoint"), refusal.getMessage());
     }
 
     @Test
-    void ofAnotherProgramTheStoreTells() {
+    void lockErrorOfEmbeddedStoreIsPassedThrough() {
         Stave.open(directory).close();
         StoreLockedException failure = locked();
-        assertSame(failure, StoreCommand.explained(failure, directory));
+        assertSame(failure, StoreCommand.explainLocked(failure, directory));
     }
 
     private StoreLockedException locked() {

@@ -2,7 +2,7 @@ package io.stave.cli.data;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.cli.common.CommandException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whatever bytes a file holds, an import reads them to the end or says why it does not. */
+/** Fuzzes the import parser: any input is either read to the end or rejected with a reason. */
 class ImportFuzzTest {
 
-    private static final int FILES = Proof.of(4_000, 20_000, 200_000);
+    private static final int FILES = TestDepth.of(4_000, 20_000, 200_000);
 
     private static final List<String> SAMPLES = List.of(
             "key,value,ttl\na,\"b\n c\"\"\",9\r\nd;e,f\t,\n",
@@ -25,12 +25,12 @@ class ImportFuzzTest {
             "[{\"key\":1,\"value\":\"\\ud83d\\ude00\"},\r\n{\"key\":2,\"value\":true}]",
             "{\"schema\":1,\"format\":\"stave-export\"}\n{\"key\":\"\\u0000\",\"value\":\"\"},\n{\"entries\":1}\n");
 
-    private static final String ODD = "{}[]\",;:|\t\r\n\\ \0";
+    private static final String SYNTAX_CHARACTERS = "{}[]\",;:|\t\r\n\\ \0";
 
     @Tag("proof")
     @Test
     @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void noFileBreaksTheImport() throws IOException {
+    void arbitraryInputNeverCrashesTheImport() throws IOException {
         long put = 0;
         long refused = 0;
         for (int seed = 0; seed < FILES; seed++) {
@@ -48,7 +48,7 @@ class ImportFuzzTest {
                 }
                 writer.apply();
                 put += writer.put();
-                refused += writer.refused();
+                refused += writer.rejected();
             } catch (CommandException e) {
                 refused++;
             } catch (RuntimeException e) {
@@ -68,7 +68,9 @@ class ImportFuzzTest {
         }
         for (int changes = random.nextInt(file.length() == 0 ? 100 : 6); changes > 0; changes--) {
             int at = random.nextInt(file.length() + 1);
-            char odd = random.nextBoolean() ? ODD.charAt(random.nextInt(ODD.length())) : (char) random.nextInt(256);
+            char odd = random.nextBoolean()
+                    ? SYNTAX_CHARACTERS.charAt(random.nextInt(SYNTAX_CHARACTERS.length()))
+                    : (char) random.nextInt(256);
             file.replace(at, Math.min(file.length(), at + random.nextInt(3)), random.nextInt(4) == 0 ? "" : "" + odd);
         }
         return file.toString().getBytes(StandardCharsets.ISO_8859_1);

@@ -11,7 +11,7 @@ import io.stave.Stave;
 import io.stave.cli.common.CommandException;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.ReportPrinter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
@@ -34,8 +34,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /**
- * A merge replaces a segment while a command looks at it: what the command misses then is no damage. What is wrong with
- * one that stays is.
+ * Tests commands that inspect a segment while a merge replaces it. Files that vanish this way are not reported as
+ * corruption; problems of a segment that is still live are.
  */
 class ReplacedSegmentTest {
 
@@ -73,12 +73,12 @@ class ReplacedSegmentTest {
     }
 
     @Test
-    void aHintThatGoesWithItsSegmentIsNotMissing() {
+    void hintOfReplacedSegmentIsNotReportedMissing() {
         assertReplaced(new Show(terminal, this::replace));
     }
 
     @Test
-    void aDumpOfASegmentThatGoesSaysSo() {
+    void dumpReportsThatSegmentWasReplaced() {
         assertReplaced(new Dump(terminal, this::replace));
     }
 
@@ -90,7 +90,7 @@ class ReplacedSegmentTest {
     }
 
     @Test
-    void whatIsWrongWithOneThatStaysIsTold() throws IOException {
+    void problemsOfLiveSegmentAreReported() throws IOException {
         Show show = new Show(terminal, () -> delete(HintFile.name(SEGMENT)));
         new CommandLine(show).parseArgs(store.toString(), String.valueOf(SEGMENT));
         assertEquals(ExitCode.OK, show.call());
@@ -98,10 +98,10 @@ class ReplacedSegmentTest {
     }
 
     @Test
-    void aFileThatCannotBeFoundIsAMergesDoingOnlyIfTheSegmentIsReplaced() throws IOException {
+    void missingFileIsExcusedOnlyIfSegmentWasReplaced() throws IOException {
         try (StoreView view = StoreView.open(store)) {
             ListedSegment segment = view.segment(String.valueOf(SEGMENT));
-            SegmentFiles.Look<HasAnomalies> gone = files -> {
+            SegmentFiles.Inspector<HasAnomalies> gone = files -> {
                 throw new NoSuchFileException("a segment");
             };
             assertThrows(CorruptionException.class, () -> view.find(segment, gone));
@@ -119,7 +119,7 @@ class ReplacedSegmentTest {
     }
 
     @Command
-    private static final class Show extends OneSegment<HintFindings> {
+    private static final class Show extends SingleSegmentCommand<HintFindings> {
 
         private final Runnable meanwhile;
         private List<String> wrong = List.of();
@@ -130,7 +130,7 @@ class ReplacedSegmentTest {
         }
 
         @Override
-        HintFindings find(SegmentFiles files, Progress progress) throws IOException {
+        HintFindings find(SegmentFiles files, ProgressReporter progress) throws IOException {
             meanwhile.run();
             return new HintInspector(files).find(null);
         }

@@ -18,7 +18,7 @@ class BarsTest {
     }
 
     @Test
-    void theOnlyCellBelongsToTheLargerPart() {
+    void singleCellGoesToTheLargerPart() {
         assertEquals("█    ", Bars.parts(2, 1, 1_000_000, 5, GLYPHS));
         assertEquals("░    ", Bars.parts(1, 2, 1_000_000, 5, GLYPHS));
     }
@@ -34,7 +34,7 @@ class BarsTest {
     }
 
     @Test
-    void everyBarIsAsWideAsAskedFor() {
+    void everyBarHasTheRequestedWidth() {
         Random random = new Random(7);
         for (int i = 0; i < 2000; i++) {
             long live = random.nextInt(3) == 0 ? 0 : random.nextInt(1000);

@@ -24,39 +24,39 @@ class TerminalTest {
     }
 
     @Test
-    void noColorForbidsColourUnlessItIsEmpty() {
+    void noColorDisablesColourUnlessEmpty() {
         assertFalse(terminal(Map.of("NO_COLOR", "1"), true, true).outStyle().colour());
         assertFalse(terminal(Map.of("NO_COLOR", "1"), true, true).errStyle().colour());
         assertTrue(terminal(Map.of("NO_COLOR", ""), true, true).outStyle().colour());
     }
 
     @Test
-    void noColorLeavesTheProgressLine() {
+    void noColorKeepsTheProgressLine() {
         assertTrue(terminal(Map.of("NO_COLOR", "1"), true, true).live());
     }
 
     @Test
-    void aDumbTerminalGetsNeitherColourNorALineThatIsOverwritten() {
+    void dumbTerminalGetsNoColourOrLiveLine() {
         Terminal dumb = terminal(Map.of("TERM", "dumb"), true, true);
         assertFalse(dumb.outStyle().colour());
         assertFalse(dumb.live());
     }
 
     @Test
-    void aLineIsOverwrittenOnlyWhereErrorsGoToATerminal() {
+    void liveLineRequiresStderrToBeATerminal() {
         assertFalse(terminal(Map.of(), true, false).live());
         assertTrue(terminal(Map.of(), false, true).live());
     }
 
     @Test
-    void glyphsAppearWhereTheLocaleHasThem() {
+    void glyphsAreUsedIfLocaleSupportsThem() {
         assertEquals("░", written(StandardCharsets.UTF_8));
         assertEquals(".", written(StandardCharsets.ISO_8859_1));
         assertEquals("░", written(StandardCharsets.US_ASCII), "no locale at all: terminals are UTF-8");
     }
 
     @Test
-    void paintLeavesPlainTextAlone() {
+    void plainStyleAddsNoEscapeCodes() {
         Style plain = new Style(false, true);
         Style colour = new Style(true, true);
         assertEquals("x", plain.bold("x").concat(plain.bad("")));

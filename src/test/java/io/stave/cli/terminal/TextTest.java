@@ -9,7 +9,7 @@ class TextTest {
     private static final Style GLYPHS = new Style(false, true);
 
     @Test
-    void padsToAWidthAndNeverCuts() {
+    void paddingNeverTruncates() {
         assertEquals("ab  ", Text.left("ab", 4));
         assertEquals("  ab", Text.right("ab", 4));
         assertEquals("abcdef", Text.left("abcdef", 4));
@@ -17,7 +17,7 @@ class TextTest {
     }
 
     @Test
-    void whatATerminalWouldObeyStandsThereAsANumber() {
+    void controlCharactersAreEscaped() {
         assertEquals("a\\u{1b}[31mb", Text.safe("a\u001b[31mb"));
         assertEquals("a\\u{a}b\\u{0}\\u{9b}", Text.safe("a\nb\0\u009b"));
         assertEquals("\\u{202e}txt.exe", Text.safe("\u202etxt.exe"));
@@ -34,7 +34,7 @@ class TextTest {
     }
 
     @Test
-    void shorteningTearsNoCharacterApart() {
+    void shorteningNeverSplitsSurrogatePairs() {
         String faces = "😀😀😀😀😀😀";
         for (int width = 2; width <= faces.length(); width++) {
             String shorter = Text.shorten(faces, width, GLYPHS);

@@ -36,13 +36,13 @@ class UnitsTest {
     }
 
     @Test
-    void aRateOfNoTimeIsNotADivisionByZero() {
+    void rateOverZeroDurationDoesNotDivideByZero() {
         assertEquals("2.0 KiB/s", Units.rate(1024, Duration.ofMillis(500)));
         assertEquals("0 B/s", Units.rate(0, Duration.ZERO));
     }
 
     @Test
-    void countsSetThousandsApartAndKnowOneFromMany() {
+    void countsHaveThousandsSeparatorsAndPlurals() {
         assertEquals("1,234,567", Units.count(1_234_567));
         assertEquals("1 file", Units.counted(1, "file"));
         assertEquals("0 files", Units.counted(0, "file"));
@@ -50,13 +50,13 @@ class UnitsTest {
     }
 
     @Test
-    void onlyNothingIsZeroPercentAndOnlyEverythingAHundred() {
-        assertEquals("0 %", Units.percent(0, 1000));
-        assertEquals("<1 %", Units.percent(1, 1000));
-        assertEquals("50 %", Units.percent(500, 1000));
-        assertEquals("99 %", Units.percent(999, 1000));
-        assertEquals("100 %", Units.percent(1000, 1000));
-        assertEquals("0 %", Units.percent(0, 0));
+    void percentNeverRoundsToZeroOrHundred() {
+        assertEquals("0%", Units.percent(0, 1000));
+        assertEquals("<1%", Units.percent(1, 1000));
+        assertEquals("50%", Units.percent(500, 1000));
+        assertEquals("99%", Units.percent(999, 1000));
+        assertEquals("100%", Units.percent(1000, 1000));
+        assertEquals("0%", Units.percent(0, 0));
     }
 
     @Test

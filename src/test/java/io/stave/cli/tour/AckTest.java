@@ -11,12 +11,12 @@ import java.io.StringReader;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Reports, on their way from the child to the log. */
+/** Tests the acknowledgements that the tour's child process sends, and the log that records them. */
 class AckTest {
     private static final Ack PUT = new Ack(Ack.Kind.PUT, 17, 345, -12);
 
     @Test
-    void everyReportSurvivesItsLine() throws IOException {
+    void everyAckRoundTrips() throws IOException {
         for (Ack.Kind kind : Ack.Kind.values()) {
             for (int checksum : new int[] {0, -1, Integer.MAX_VALUE, Integer.MIN_VALUE}) {
                 Ack ack = new Ack(kind, 1_234_567, Long.MAX_VALUE / 100, checksum);
@@ -26,7 +26,7 @@ class AckTest {
     }
 
     @Test
-    void whatIsNoReportIsNotTakenForOne() throws IOException {
+    void unrelatedLinesAreNotParsedAsAcks() throws IOException {
         assertNull(parse(""));
         assertNull(parse("OpenJDK 64-Bit Server VM warning: something"));
         assertNull(parse("stave-tour BURN 1 2 3"));
@@ -35,7 +35,7 @@ class AckTest {
     }
 
     @Test
-    void otherLinesArePassedOverAndATornOneIsNoReport() throws IOException {
+    void readerSkipsNoiseAndTornLines() throws IOException {
         BufferedReader reader = reader(PUT.line() + "\nsome noise\n" + PUT.line() + "\nstave-tour PUT 1 2 3");
         assertEquals(PUT, Ack.read(reader));
         assertEquals(PUT, Ack.read(reader));
@@ -52,7 +52,7 @@ class AckTest {
     }
 
     @Test
-    void theLogKeepsTheLastWriteOfEachFileAndCountsAll() {
+    void logKeepsTheLastWriteOfEachFileAndCountsAll() {
         AckLog log = new AckLog(3);
         log.record(new Ack(Ack.Kind.PUT, 0, 1, 7));
         log.record(new Ack(Ack.Kind.PUT, 1, 2, 8));
@@ -70,11 +70,11 @@ class AckTest {
     }
 
     @Test
-    void aChangeIsInFlightUntilItIsReported() {
+    void changeIsInFlightUntilAcknowledged() {
         AckLog log = new AckLog(2);
         log.record(new Ack(Ack.Kind.PUT, 0, 1, 7));
-        log.mayBegin(0);
-        log.mayBegin(1);
+        log.markInFlight(0);
+        log.markInFlight(1);
         assertTrue(log.inFlight(0));
         log.record(new Ack(Ack.Kind.OVERWRITE, 0, 2, 7));
         assertFalse(log.inFlight(0));

@@ -18,22 +18,22 @@ class TourFileTest {
     Path directory;
 
     @Test
-    void aDraftDiffersFromWhatReplacesIt() {
+    void draftDiffersFromFinalContent() {
         assertArrayEquals(new byte[] {-1, 0, 127}, TourFile.draft(new byte[] {0, -1, -128}));
         assertFalse(Arrays.equals(new byte[0], TourFile.draft(new byte[0])));
         assertEquals(Stave.MAX_VALUE_LENGTH, TourFile.draft(new byte[Stave.MAX_VALUE_LENGTH]).length);
     }
 
     @Test
-    void aFileIsReadAsItIs() throws IOException {
+    void readReturnsCurrentFileContent() throws IOException {
         Path path = Files.write(directory.resolve("file"), new byte[] {1, 2, 3});
         assertArrayEquals(new byte[] {1, 2, 3}, new TourFile("file", path, 99).read());
     }
 
     @Test
-    void aFileThatHasGrownBeyondTheLimitSinceIsRefused() throws IOException {
+    void fileThatGrewBeyondTheLimitIsRejected() throws IOException {
         Path path = Files.write(directory.resolve("file"), new byte[Stave.MAX_VALUE_LENGTH + 1]);
         IOException refusal = assertThrows(IOException.class, () -> new TourFile("file", path, 3).read());
-        assertEquals("file has grown beyond what a value can hold", refusal.getMessage());
+        assertEquals("file has grown beyond the maximum value length", refusal.getMessage());
     }
 }

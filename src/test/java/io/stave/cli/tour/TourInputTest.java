@@ -21,7 +21,7 @@ class TourInputTest {
     Path directory;
 
     @Test
-    void everyRegularFileIsTakenAlongByItsRelativePath() throws IOException {
+    void regularFilesAreIncludedByRelativePath() throws IOException {
         file("b", "1");
         file("a/c/d", "22");
         file("a/empty", "");
@@ -35,7 +35,7 @@ class TourInputTest {
     }
 
     @Test
-    void aFileBeyondTheLimitIsNamedAndLeftOut() throws IOException {
+    void oversizedFileIsReportedAndSkipped() throws IOException {
         file("a", "1");
         length("fits", Stave.MAX_VALUE_LENGTH);
         length("over", Stave.MAX_VALUE_LENGTH + 1L);
@@ -44,13 +44,13 @@ class TourInputTest {
         assertEquals(List.of("a", "fits"), names(input));
         assertEquals(
                 List.of(
-                        new TourInput.LeftOut("far", "48.0 MiB, over the limit of 16.0 MiB", true),
-                        new TourInput.LeftOut("over", "1 B over the limit of 16.0 MiB", true)),
+                        new TourInput.SkippedFile("far", "48.0 MiB, over the limit of 16.0 MiB", true),
+                        new TourInput.SkippedFile("over", "1 B over the limit of 16.0 MiB", true)),
                 input.leftOut());
     }
 
     @Test
-    void linksToFilesAreFollowedAndOtherLinksAreNamedAndLeftOut() throws IOException {
+    void fileLinksAreFollowedAndOtherLinksSkipped() throws IOException {
         Path file = file("a/file", "text");
         Files.createSymbolicLink(directory.resolve("link"), file);
         Files.createSymbolicLink(directory.resolve("a/circle"), directory);
@@ -61,21 +61,21 @@ class TourInputTest {
         assertEquals(8, input.bytes(), "the length of what the link leads to");
         assertEquals(
                 List.of(
-                        new TourInput.LeftOut("a/circle", "a link to a directory", false),
-                        new TourInput.LeftOut("dangling", "a link that leads nowhere", false),
-                        new TourInput.LeftOut("self", "a link that cannot be followed", false)),
+                        new TourInput.SkippedFile("a/circle", "a link to a directory", false),
+                        new TourInput.SkippedFile("dangling", "a dangling link", false),
+                        new TourInput.SkippedFile("self", "a link that cannot be followed", false)),
                 input.leftOut());
     }
 
     @Test
-    void theFolderMayItselfBeALink() throws IOException {
+    void folderMayItselfBeALink() throws IOException {
         file("a/file", "text");
         Path link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("a"));
         assertEquals(List.of("file"), names(TourInput.of(link)));
     }
 
     @Test
-    void whatMayNotBeReadIsNamedAndLeftOut() throws IOException {
+    void unreadableFilesAreReportedAndSkipped() throws IOException {
         file("a", "1");
         Path secret = file("secret", "1");
         Path closed = file("closed/file", "1").getParent();
@@ -87,8 +87,8 @@ class TourInputTest {
             assertEquals(List.of("a"), names(input));
             assertEquals(
                     List.of(
-                            new TourInput.LeftOut("closed", "may not be read", false),
-                            new TourInput.LeftOut("secret", "may not be read", false)),
+                            new TourInput.SkippedFile("closed", "permission denied", false),
+                            new TourInput.SkippedFile("secret", "permission denied", false)),
                     input.leftOut());
         } finally {
             Files.setPosixFilePermissions(closed, PosixFilePermissions.fromString("rwx------"));
@@ -96,7 +96,7 @@ class TourInputTest {
     }
 
     @Test
-    void withoutAFolderItIsTheJdkThatRunsThis() throws IOException {
+    void defaultInputIsTheRunningJdk() throws IOException {
         TourInput input = TourInput.standard();
         assertTrue(names(input).contains("jdk/conf/security/java.security"), names(input)::toString);
         assertTrue(names(input).contains("jdk/lib/jvm.cfg"), names(input)::toString);
@@ -106,7 +106,7 @@ class TourInputTest {
     }
 
     @Test
-    void theRepositoryIsTheOneInWhoseTargetTheClassesLie() throws IOException {
+    void repositoryIsLocatedFromTheClassPath() throws IOException {
         file("home/pom.xml", "");
         file("home/stave", "");
         Path home = directory.resolve("home");
@@ -118,12 +118,12 @@ class TourInputTest {
     }
 
     @Test
-    void historyAndBuildProductsOfTheRepositoryAreNotTakenAlong() throws IOException {
+    void gitAndTargetDirectoriesAreExcluded() throws IOException {
         file("home/.git/config", "");
         file("home/target/classes/x", "");
         file("home/src/x", "");
         TourInput.Scan scan = new TourInput.Scan();
-        scan.add("stave/", directory.resolve("home"), TourInput.NOT_THE_REPOSITORY);
+        scan.add("stave/", directory.resolve("home"), TourInput.EXCLUDED_DIRECTORIES);
         assertEquals(List.of("stave/src/x"), names(scan.result("here")));
     }
 

@@ -25,7 +25,7 @@ class TourPlanTest {
     }
 
     @Test
-    void evenASmallFolderHasSomethingToOverwriteAndFromTwoFilesOnToDelete() {
+    void smallInputsStillGetOverwritesAndDeletes() {
         assertEquals(List.of(Role.OVERWRITE), plan(1).roles());
         for (int files = 2; files < 10; files++) {
             assertEquals((files + 1) / 2, plan(files).count(Role.OVERWRITE));
@@ -45,29 +45,29 @@ class TourPlanTest {
     }
 
     @Test
-    void bothKindsOfChangeComeInTheHalfBeforeTheKill() {
+    void overwritesAndDeletesBothPrecedeTheKill() {
         List<Integer> first = plan(200).changes().subList(0, 60);
         assertTrue(first.stream().anyMatch(file -> plan(200).roles().get(file) == Role.DELETE));
         assertTrue(first.stream().anyMatch(file -> plan(200).roles().get(file) == Role.OVERWRITE));
     }
 
     @Test
-    void theSameFilesGiveTheSamePlan() {
+    void planIsDeterministic() {
         assertEquals(plan(50), plan(50));
     }
 
     @Test
-    void aWriteSurvivesTheTripToTheChild() throws IOException {
+    void writeRoundTripsThroughSerialization() throws IOException {
         TourPlan plan = plan(50);
-        for (Write write : List.of(plan.put(3), plan.change(plan.roles().indexOf(Role.DELETE)))) {
+        for (TourWrite write : List.of(plan.put(3), plan.change(plan.roles().indexOf(Role.DELETE)))) {
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             write.writeTo(new DataOutputStream(bytes));
-            assertEquals(write, Write.readFrom(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray()))));
+            assertEquals(write, TourWrite.readFrom(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray()))));
         }
     }
 
     @Test
-    void segmentsAreSoLongThatThereAreAboutADozen() {
+    void segmentLengthYieldsAboutADozenSegments() {
         for (long bytes = 1 << 20; bytes < 1L << 32; bytes = bytes * 5 / 4) {
             long segments = bytes * 3 / 2 / TourPlan.segmentLength(bytes);
             assertTrue(segments >= 8 && segments < 16, bytes + " bytes in " + segments);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The tour as a process of its own, which is stopped half way: nothing of it stays. */
+/** Tests that a tour process that is stopped halfway leaves nothing behind. */
 class TourProcessTest {
     private static final int TERMINATED = 128 + 15;
     private static final int KILLED = 128 + 9;
@@ -51,7 +51,7 @@ class TourProcessTest {
 
     @Tag("long")
     @Test
-    void theChildDoesNotOutliveAParentThatIsKilled() throws Exception {
+    void childDoesNotOutliveAParentThatIsKilled() throws Exception {
         Process tour = tourThatHasAChildWriting();
         List<ProcessHandle> children = tour.descendants().toList();
         assertEquals(1, children.size(), "the child that writes");

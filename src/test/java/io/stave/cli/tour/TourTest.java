@@ -11,7 +11,7 @@ import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StoreLockedException;
 import io.stave.cli.common.CommandException;
-import io.stave.cli.terminal.Progress;
+import io.stave.cli.terminal.ProgressReporter;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.tour.TourPlan.Role;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** The whole tour, with a child JVM that is killed; and tours through stores that lie. */
+/** End-to-end tests of the tour, including the kill of its child JVM, and tours over faulty stores. */
 class TourTest {
     private static final int FILES = 80;
 
@@ -59,7 +59,7 @@ class TourTest {
                 Style.PLAIN,
                 Style.PLAIN,
                 false);
-        result = Tour.make(TourInput.of(folder), temp, Stave::open, new Progress(silent));
+        result = Tour.execute(TourInput.of(folder), temp, Stave::open, new ProgressReporter(silent));
     }
 
     private static void fillTheFolder() throws IOException {
@@ -82,7 +82,7 @@ class TourTest {
     }
 
     @Test
-    void aTourLosesNothingAndEndsWhereTheDiskIs() {
+    void tourLosesNothingAndFinalStateMatchesDisk() {
         TourPlan plan = result.plan();
         int changes = plan.changes().size();
 
@@ -100,18 +100,18 @@ class TourTest {
                         "after SIGKILL",
                         "all changes made",
                         "after the merge",
-                        "reopened as closed",
+                        "reopened after close",
                         "reopened from hints",
                         "reopened without hints"),
-                result.verdicts().stream().map(Check.Verdict::moment).toList());
-        Check.Verdict killed = result.verdicts().get(0);
+                result.verdicts().stream().map(TourChecker.CheckResult::moment).toList());
+        TourChecker.CheckResult killed = result.verdicts().get(0);
         assertEquals(FILES, killed.found() + killed.absent() + killed.inFlight());
         assertEquals(result.death().inFlight(), killed.inFlight());
         assertEquals(0, killed.changedOnDisk(), "drafts, too, are compared with the disk");
         int deletes = plan.count(Role.DELETE);
-        for (Check.Verdict verdict : result.verdicts().subList(1, 6)) {
+        for (TourChecker.CheckResult verdict : result.verdicts().subList(1, 6)) {
             assertEquals(
-                    new Check.Verdict(
+                    new TourChecker.CheckResult(
                             verdict.moment(), FILES - deletes, FILES - deletes, deletes, deletes, 0, 0, List.of()),
                     verdict);
         }
@@ -132,7 +132,7 @@ class TourTest {
     }
 
     @Test
-    void theMergeGivesBackAllThatIsDead() {
+    void mergeReclaimsAllGarbage() {
         int segments = result.before().segments().size();
         assertTrue(segments >= 6 && segments <= 24, segments + " segments");
         assertTrue(result.before().space().deadBytes() > result.before().space().liveBytes() / 3);
@@ -142,23 +142,23 @@ class TourTest {
     }
 
     @Test
-    void thePageSaysLostNothingFitsAndIsTheSameInColour() {
-        List<String> plain = Summary.of(result, new Style(false, true));
+    void summaryShowsNoLossAndFitsWithAndWithoutColour() {
+        List<String> plain = TourSummary.of(result, new Style(false, true));
         String page = String.join("\n", plain);
-        assertTrue(page.contains("✔ lost 0  all " + result.writes() + " acknowledged writes held"), page);
+        assertTrue(page.contains("✔ lost 0  all " + result.writes() + " acknowledged writes survived"), page);
         assertTrue(page.contains("80 files") && page.contains("exit code 137") && page.contains("█"), page);
         assertTrue(plain.stream().allMatch(line -> line.length() <= 80), page);
         assertFalse(page.contains("\u001b"), page);
 
-        String colour = String.join("\n", Summary.of(result, new Style(true, true)));
+        String colour = String.join("\n", TourSummary.of(result, new Style(true, true)));
         assertTrue(colour.contains("\u001b[32m"), colour);
         assertEquals(page, colour.replaceAll("\u001b\\[[0-9;]*m", ""));
-        List<String> ascii = Summary.of(result, Style.PLAIN);
+        List<String> ascii = TourSummary.of(result, Style.PLAIN);
         assertTrue(ascii.stream().allMatch(line -> line.chars().allMatch(c -> c < 128)), ascii::toString);
     }
 
     @Test
-    void whatTheStoreLosesIsCountedNamedAndExitsWith1() throws IOException {
+    void lossesAreReportedAndExitWith1() throws IOException {
         List<String> victims = IntStream.range(0, FILES)
                 .filter(file -> plan().roles().get(file) == Role.KEEP)
                 .limit(3)
@@ -172,7 +172,7 @@ class TourTest {
     }
 
     @Test
-    void aGoodStoreExitsWith0AndTheProgressGoesElsewhere() throws IOException {
+    void successExitsWith0WithProgressOnStderr() throws IOException {
         assertEquals(0, command(Stave::open, folder.toString()));
         assertTrue(out().contains("✔ lost 0"), out());
         assertFalse(out().contains("stave: "), out());
@@ -182,7 +182,7 @@ class TourTest {
     }
 
     @Test
-    void aSingleEmptyFileIsEnough() throws IOException {
+    void singleEmptyFileIsEnough() throws IOException {
         Path single = Files.createDirectory(temp.resolve("single"));
         Files.createFile(single.resolve("empty"));
         try {
@@ -195,7 +195,7 @@ class TourTest {
     }
 
     @Test
-    void corruptionAndLocksReachTheCallerAndTheStoreIsRemoved() {
+    void corruptionAndLockErrorsPropagateAfterCleanup() {
         Tour.Opener corrupt = (directory, options) -> {
             throw new CorruptionException("x.seg", 1, "2", "3");
         };
@@ -207,22 +207,23 @@ class TourTest {
     }
 
     @Test
-    void aFolderThatDoesNotFitIsRefusedBeforeAnythingIsWritten() {
+    void inputTooLargeForDiskIsRejectedUpFront() {
         TourFile huge = new TourFile("huge", folder.resolve("huge"), Long.MAX_VALUE / 4);
         TourInput input = new TourInput("here", List.of(huge), List.of());
         CommandException refusal = assertThrows(
-                CommandException.class, () -> Tour.make(input, temp, Stave::open, new Progress(terminal())));
+                CommandException.class, () -> Tour.execute(input, temp, Stave::open, new ProgressReporter(terminal())));
         assertEquals(1, refusal.exitCode());
         assertTrue(String.valueOf(refusal.getMessage()).contains("--temp"), refusal::getMessage);
     }
 
     @Test
-    void aChildThatFailsSaysWhy() throws IOException {
+    void childFailureIsReportedWithItsCause() throws IOException {
         try (Workspace workspace = Workspace.in(temp)) {
             Files.writeString(workspace.store(), "not a directory");
             CommandException failure = assertThrows(
                     CommandException.class,
-                    () -> Child.writeAndDie(workspace, plan(), new AckLog(FILES), new Progress(terminal())));
+                    () -> ChildWriter.writeAndKill(
+                            workspace, plan(), new AckLog(FILES), new ProgressReporter(terminal())));
             String message = String.valueOf(failure.getMessage());
             assertTrue(message.startsWith("the writing child failed: "), message);
             assertTrue(
@@ -234,19 +235,20 @@ class TourTest {
     }
 
     @Test
-    void aChildThatFindsTheStoreLockedExitsWith4() throws IOException {
+    void childThatFindsTheStoreLockedExitsWith4() throws IOException {
         try (Workspace workspace = Workspace.in(temp);
                 Stave held = Stave.open(workspace.store())) {
             assertNotNull(held);
             CommandException failure = assertThrows(
                     CommandException.class,
-                    () -> Child.writeAndDie(workspace, plan(), new AckLog(FILES), new Progress(terminal())));
+                    () -> ChildWriter.writeAndKill(
+                            workspace, plan(), new AckLog(FILES), new ProgressReporter(terminal())));
             assertEquals(4, failure.exitCode(), failure::getMessage);
         }
     }
 
     private Tour.Result tour(Tour.Opener opener) throws IOException {
-        return Tour.make(TourInput.of(folder), temp, opener, new Progress(terminal()));
+        return Tour.execute(TourInput.of(folder), temp, opener, new ProgressReporter(terminal()));
     }
 
     private int command(Tour.Opener opener, String directory) {

@@ -9,10 +9,10 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What peers say of themselves: the page repeats it, and decides by it who stands beside whom. */
+/** Tests the metadata of the benchmarked stores, which the report prints and uses to decide which are comparable. */
 class PeersTest {
     @Test
-    void noTwoPeersShareANameOrATitle() {
+    void peerNamesAndTitlesAreUnique() {
         Set<String> names = new HashSet<>();
         Set<String> titles = new HashSet<>();
         for (Peer peer : Peers.all()) {
@@ -25,21 +25,21 @@ class PeersTest {
     }
 
     @Test
-    void everyPeerTakesPartWhereNothingIsForcedAndSaysHowItIsSet() {
+    void everyPeerSupportsUnsyncedModeAndListsSettings() {
         for (Peer peer : Peers.all()) {
-            assertNotEquals(Promise.FORCED, peer.promise(Mode.UNFORCED), peer.name());
+            assertNotEquals(DurabilityGuarantee.FORCED, peer.promise(Mode.UNFORCED), peer.name());
             assertFalse(peer.settings().isEmpty(), peer.name());
         }
     }
 
     @Test
-    void whoDoesNotForceSaysSo() {
+    void peersWithoutFsyncDeclareIt() {
         for (Peer peer : Peers.all()) {
             boolean never = Set.of("chronicle-map", "lmdb-writemap").contains(peer.name());
             if (never) {
                 assertNull(peer.promise(Mode.FORCED), peer.name());
             } else {
-                assertEquals(Promise.FORCED, peer.promise(Mode.FORCED), peer.name());
+                assertEquals(DurabilityGuarantee.FORCED, peer.promise(Mode.FORCED), peer.name());
             }
         }
     }

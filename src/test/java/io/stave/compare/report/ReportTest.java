@@ -16,13 +16,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page says what was measured: ratios, what other stores do better, and who failed. */
+/** Tests that the report shows what was measured: ratios, where other stores win, and failed runs. */
 class ReportTest {
     @TempDir
     private Path docs;
 
     @Test
-    void numbersHaveThreeDigitsThatCount() {
+    void numbersHaveThreeSignificantDigits() {
         assertEquals("1.23 M", Text.rate(1_234_567));
         assertEquals("1.00 M", Text.rate(999_999));
         assertEquals("12.3 k", Text.rate(12_345));
@@ -52,7 +52,7 @@ class ReportTest {
     }
 
     @Test
-    void storesAreComparedAtTheNumberOfKeysThatMostOfThemHave() throws IOException {
+    void comparisonUsesTheMostCommonKeyCount() throws IOException {
         Measurement alone =
                 new Measurement(1, "load", "stave", "PUT", 9_000, 1024, Status.OK, "", 1, Map.of("opsPerSecond", 1.0));
         String page = page(
@@ -71,7 +71,7 @@ class ReportTest {
     }
 
     @Test
-    void whoForcesIsNotPutBesideWhoDoesNot() {
+    void syncedAndUnsyncedPeersAreNotCompared() {
         List<Measurement> both = List.of(measured("load", "stave", 1), measured("load", "lmdb", 2));
         assertThrows(IllegalArgumentException.class, () -> page(both, "FORCED"));
     }

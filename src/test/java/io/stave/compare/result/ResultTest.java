@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.compare.peer.DurabilityGuarantee;
 import io.stave.compare.peer.Mode;
-import io.stave.compare.peer.Promise;
 import io.stave.compare.result.Cells.Row;
 import io.stave.compare.result.Measurement.Cell;
 import io.stave.compare.result.Measurement.Status;
@@ -17,9 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/**
- * The arithmetic of the comparison: medians, ratios, who may stand beside whom, and that results survive their file.
- */
+/** Tests benchmark results: medians, ratios, fairness rules and serialization. */
 class ResultTest {
     private static final Cell CELL = new Cell("get-1", 1_000, 100);
     private static final Row OURS = new Row("stave", "PUT");
@@ -33,13 +31,13 @@ class ResultTest {
     }
 
     @Test
-    void nothingAndNoNumberHaveNoMedian() {
+    void medianRejectsEmptyInputAndNaN() {
         assertThrows(IllegalArgumentException.class, () -> Spread.of(List.of()));
         assertThrows(IllegalArgumentException.class, () -> Spread.of(List.of(1.0, Double.NaN)));
     }
 
     @Test
-    void ratiosAreTakenWithinARound() {
+    void ratiosAreComputedWithinARound() {
         // Across rounds the ratios would be 1 to 4 (10 / 10, 40 / 10); within them both are 2 and 2.
         Cells cells = new Cells(run(
                 measured(0, "stave", 20), measured(0, "lmdb", 10), measured(1, "stave", 80), measured(1, "lmdb", 40)));
@@ -48,7 +46,7 @@ class ResultTest {
     }
 
     @Test
-    void aRoundThatFailedCountsForNothingAndIsSeen() {
+    void failedRoundIsExcludedAndReported() {
         Cells cells = new Cells(run(
                 measured(0, "stave", 20),
                 measured(0, "lmdb", 10),
@@ -60,21 +58,23 @@ class ResultTest {
     }
 
     @Test
-    void whoForcesStandsBesideNobodyWhoDoesNot() {
-        assertTrue(Fairness.admits(Mode.FORCED, Promise.FORCED));
-        assertFalse(Fairness.admits(Mode.FORCED, Promise.PROCESS_CRASH));
+    void fairnessSeparatesSyncedFromUnsyncedPeers() {
+        assertTrue(Fairness.admits(Mode.FORCED, DurabilityGuarantee.FORCED));
+        assertFalse(Fairness.admits(Mode.FORCED, DurabilityGuarantee.PROCESS_CRASH));
         assertFalse(Fairness.admits(Mode.FORCED, null));
-        assertFalse(Fairness.admits(Mode.UNFORCED, Promise.FORCED));
-        assertTrue(Fairness.admits(Mode.UNFORCED, Promise.NOTHING));
+        assertFalse(Fairness.admits(Mode.UNFORCED, DurabilityGuarantee.FORCED));
+        assertTrue(Fairness.admits(Mode.UNFORCED, DurabilityGuarantee.NOTHING));
         assertThrows(
                 IllegalArgumentException.class,
-                () -> Fairness.check(List.of(Promise.FORCED, Promise.FORCED, Promise.PROCESS_CRASH)));
-        assertDoesNotThrow(() -> Fairness.check(List.of(Promise.FORCED, Promise.FORCED)));
-        assertDoesNotThrow(() -> Fairness.check(List.of(Promise.NOTHING, Promise.PROCESS_CRASH)));
+                () -> Fairness.check(List.of(
+                        DurabilityGuarantee.FORCED, DurabilityGuarantee.FORCED, DurabilityGuarantee.PROCESS_CRASH)));
+        assertDoesNotThrow(() -> Fairness.check(List.of(DurabilityGuarantee.FORCED, DurabilityGuarantee.FORCED)));
+        assertDoesNotThrow(
+                () -> Fairness.check(List.of(DurabilityGuarantee.NOTHING, DurabilityGuarantee.PROCESS_CRASH)));
     }
 
     @Test
-    void aRunIsTheSameAfterItsFile() throws IOException {
+    void runRoundTripsThroughJson() throws IOException {
         Run run = new Run(
                 Map.of("kernel", "Linux \"6\""),
                 Map.of(
@@ -89,7 +89,7 @@ class ResultTest {
     }
 
     @Test
-    void whatGoesOntoARunHasRoundsOfItsOwn() {
+    void appendedResultsGetNewRoundNumbers() {
         assertEquals(0, Run.NOTHING.rounds());
         Run before = new Run(Map.of("kernel", "Linux", "rounds", "2"), Map.of(), List.of(measured(1, "stave", 1)));
         assertEquals(2, before.rounds());
@@ -101,7 +101,7 @@ class ResultTest {
     }
 
     @Test
-    void aFigureThatIsNoNumberIsNotWritten() {
+    void nonFiniteResultIsNotWritten() {
         assertThrows(
                 IOException.class, () -> run(measured(0, "stave", Double.NaN)).toJson());
         assertThrows(IOException.class, () -> run(measured(0, "stave", Double.POSITIVE_INFINITY))

@@ -12,10 +12,10 @@ import java.util.Properties;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Keys and values are the same for everybody, and a wrong value is seen. */
+/** Tests that every store gets the same generated keys and values, and that a wrong value is detected. */
 class DataTest {
     @Test
-    void noTwoNumbersShareAKey() {
+    void generatedKeysAreUnique() {
         Keys keys = new Keys(false);
         byte[] key = new byte[Keys.BYTES];
         Set<ByteBuffer> seen = new HashSet<>();
@@ -58,7 +58,7 @@ class DataTest {
     }
 
     @Test
-    void everyProcessMakesTheSameValues() {
+    void generatedValuesAreDeterministic() {
         byte[] one = new byte[64];
         byte[] other = new byte[64];
         new Values(5, 64).fill(one, 9, 2);

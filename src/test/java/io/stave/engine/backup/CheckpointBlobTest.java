@@ -12,19 +12,19 @@ import io.stave.Options;
 import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A checkpoint has the large values of its moment, linked or copied, and each of them is verified. */
+/** Tests that a checkpoint links or copies the blobs that were live when it was taken, and verifies each. */
 class CheckpointBlobTest {
 
     private static final Options OPTIONS =
@@ -45,7 +45,7 @@ class CheckpointBlobTest {
     }
 
     private CheckpointReport checkpoint(StoreDirectory into) {
-        return Inside.checkpoint(store, into);
+        return StoreInternals.checkpoint(store, into);
     }
 
     private void put(int key, int seed) {
@@ -63,7 +63,7 @@ class CheckpointBlobTest {
     }
 
     @Test
-    void whatIsThereIsBroughtOnce() throws IOException {
+    void existingBlobsAreNotTransferredAgain() throws IOException {
         put(0, 1);
         put(1, 2);
         CheckpointReport first = checkpoint(target);
@@ -86,12 +86,12 @@ class CheckpointBlobTest {
     }
 
     @Test
-    void whatIsGivenUpMeanwhileIsInItNevertheless() {
+    void blobReplacedDuringCheckpointIsStillIncluded() {
         put(0, 1);
         boolean[] done = {false};
         GateDirectory gate = new GateDirectory(target);
         gate.rule((act, name, position, length) -> {
-            if (act == Act.LINK && !done[0]) {
+            if (act == FileOp.LINK && !done[0]) {
                 done[0] = true;
                 store.delete(CheckpointStores.key(0));
             }
@@ -103,7 +103,7 @@ class CheckpointBlobTest {
     }
 
     @Test
-    void whereNoFileCanBeSharedItIsCopied() throws IOException {
+    void blobIsCopiedIfHardLinksFail() throws IOException {
         put(0, 1);
         target.refuseLinks();
         CheckpointReport report = checkpoint(target);
@@ -112,7 +112,7 @@ class CheckpointBlobTest {
     }
 
     @Test
-    void damageIsFoundBeforeAnythingReliesOnIt() throws IOException {
+    void corruptBlobFailsTheCheckpoint() throws IOException {
         put(0, 1);
         String name = blobs(disk).get(0);
         byte[] damaged = disk.content(name);
@@ -126,7 +126,7 @@ class CheckpointBlobTest {
 
     /** A merge while a segment is active leaves the older record in a segment with a larger id. */
     @Test
-    void aRestoreGoesByTheNewestReferenceWhateverSegmentItIsIn() throws IOException {
+    void restoreUsesNewestReferenceInAnySegment() throws IOException {
         put(0, 1);
         for (int key = 10; key < 20; key++) {
             store.put(CheckpointStores.key(key), Keys.value(key, 700));
@@ -147,7 +147,7 @@ class CheckpointBlobTest {
     }
 
     @Test
-    void aRestoreVerifiesAllOfIt() throws IOException {
+    void restoreVerifiesEveryBlob() throws IOException {
         put(0, 1);
         put(1, 2);
         put(1, 3);
@@ -170,7 +170,7 @@ class CheckpointBlobTest {
 
     /** The beginnings of a copy have another name, so they are never taken for the whole. */
     @Test
-    void aCopyThatACrashBrokeOffIsMadeAgain() throws IOException {
+    void copyInterruptedByCrashIsRedone() throws IOException {
         put(0, 1);
         target.refuseLinks();
         for (int point = 0; ; point++) {

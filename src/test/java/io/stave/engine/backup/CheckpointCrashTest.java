@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.CorruptionException;
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.CrashStates;
@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A crash of the target's machine at any operation leaves the checkpoint that was there, or the new one; and the next
- * one succeeds.
+ * Crashes the checkpoint target at every file operation. Either the old or the new checkpoint must remain, and the next
+ * attempt must succeed.
  */
 @Tag("proof")
 class CheckpointCrashTest extends CheckpointStores {
@@ -26,13 +26,13 @@ class CheckpointCrashTest extends CheckpointStores {
     private static final int RANDOM = 4;
 
     /** From one state to the next that is tried. */
-    private static final int STEP = Proof.of(13, 1, 1);
+    private static final int STEP = TestDepth.of(13, 1, 1);
 
     /** After one of so many that are tried the next checkpoint is taken. */
     private static final int AGAIN = 5;
 
     @Test
-    void theFirstOneIsThereWholeOrNotAtAll() throws IOException {
+    void firstCheckpointIsAtomic() throws IOException {
         write(0, 8);
         for (boolean links : new boolean[] {true, false}) {
             SimulatedDirectory target = target(links).keepHistory();
@@ -65,7 +65,7 @@ class CheckpointCrashTest extends CheckpointStores {
     }
 
     @Test
-    void theNextOneLeavesTheOneBeforeUntilItIsWhole() throws IOException {
+    void previousCheckpointSurvivesUntilNextIsComplete() throws IOException {
         write(0, 8);
         for (boolean links : new boolean[] {true, false}) {
             SimulatedDirectory first = target(links);

@@ -9,8 +9,8 @@ import io.stave.ReadOnlyStave;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 
-/** A store of several segments, and directories for checkpoints of it. */
+/** Test fixture: a store with several segments, and target directories for its checkpoints. */
 abstract class CheckpointStores {
 
     /** Nothing is merged but by the test. */
@@ -34,7 +34,7 @@ abstract class CheckpointStores {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @AfterEach
@@ -52,7 +52,7 @@ abstract class CheckpointStores {
     }
 
     CheckpointReport checkpoint(StoreDirectory target) {
-        return Inside.checkpoint(store, target);
+        return StoreInternals.checkpoint(store, target);
     }
 
     /** Writes keys from {@code first} on, some of which are deleted again. */

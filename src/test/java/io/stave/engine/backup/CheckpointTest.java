@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Batch;
 import io.stave.CheckpointReport;
 import io.stave.CorruptionException;
-import io.stave.Proof;
 import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StaveException;
@@ -19,7 +18,8 @@ import io.stave.StoreClosedException;
 import io.stave.StoreFullException;
 import io.stave.StoreIOException;
 import io.stave.StoreLockedException;
-import io.stave.engine.Inside;
+import io.stave.TestDepth;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.manifest.ManifestFile;
@@ -31,7 +31,7 @@ import io.stave.engine.model.Keys;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -39,16 +39,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What a checkpoint holds, what it shares, and where none is taken. */
+/** Tests the content of checkpoints, file sharing with the store, and which targets are rejected. */
 class CheckpointTest extends CheckpointStores {
 
     /** From one operation that fails to the next. */
-    private static final int STEP = Proof.of(5, 1, 1);
+    private static final int STEP = TestDepth.of(5, 1, 1);
 
     private final SimulatedDirectory target = new SimulatedDirectory();
 
     @Test
-    void itHoldsWhatTheStoreHeldAndNothingOfWhatCame() {
+    void checkpointExcludesLaterWrites() {
         write(0, 30);
         Map<String, String> then = content(store);
         CheckpointReport report = checkpoint(target);
@@ -63,7 +63,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void itIsForced() {
+    void checkpointIsDurable() {
         write(0, 30);
         Map<String, String> then = content(store);
         checkpoint(target);
@@ -71,7 +71,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void anEmptyStoreHasAnEmptyOne() {
+    void emptyStoreYieldsEmptyCheckpoint() {
         CheckpointReport report = checkpoint(target);
         assertEquals(0, report.segments());
         assertEquals(Map.of(), content(target));
@@ -81,7 +81,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void itCanBeReadAsItIs() {
+    void checkpointCanBeOpenedReadOnly() {
         write(0, 20);
         checkpoint(target);
         SimulatedDirectory there = copyOf(target);
@@ -95,7 +95,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void openedForWritingItIsAStoreOfItsOwn() throws IOException {
+    void checkpointOpenedForWritingBecomesANewStore() throws IOException {
         write(0, 20);
         checkpoint(target);
         Map<String, String> then = content(store);
@@ -114,7 +114,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void itsSegmentsAreKnownAsTheOtherStoresEvenWhenTheyAreStrays() throws IOException {
+    void straySegmentsOfTheOriginStoreAreCleanedUp() throws IOException {
         write(0, 20);
         checkpoint(target);
         SimulatedDirectory before = copyOf(target);
@@ -140,7 +140,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void theNextOneBringsWhatIsNewAndDropsWhatIsGone() throws IOException {
+    void incrementalCheckpointAddsAndRemovesSegments() throws IOException {
         write(0, 30);
         CheckpointReport first = checkpoint(target);
         write(30, 10);
@@ -162,7 +162,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void whatIsMissingOrCutThereIsBroughtAgain() throws IOException {
+    void missingOrTruncatedFilesAreTransferredAgain() throws IOException {
         write(0, 30);
         checkpoint(target);
         SimulatedDirectory spoilt = copyOf(target);
@@ -176,7 +176,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void itIsCopiedWhereFilesCannotBeShared() {
+    void segmentsAreCopiedIfHardLinksFail() {
         write(0, 30);
         target.refuseLinks();
         CheckpointReport report = checkpoint(target);
@@ -186,13 +186,13 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void aMergeMeanwhileTakesNothingAway() {
+    void concurrentMergeDoesNotAffectCheckpoint() {
         write(0, 30);
         Map<String, String> then = content(store);
         GateDirectory gate = new GateDirectory(target);
         AtomicBoolean first = new AtomicBoolean(true);
         gate.rule((act, name, position, length) -> {
-            if (act == Act.LINK && first.getAndSet(false)) {
+            if (act == FileOp.LINK && first.getAndSet(false)) {
                 write(0, 30);
                 store.merge();
             }
@@ -203,7 +203,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void batchesAreWhole() {
+    void checkpointNeverSplitsABatch() {
         for (int i = 0; i < 10; i++) {
             store.apply(new Batch().put(key(i), Keys.value(i, 900)).put(key(100 + i), Keys.value(i, 900)));
             SimulatedDirectory each = new SimulatedDirectory();
@@ -215,7 +215,7 @@ class CheckpointTest extends CheckpointStores {
     // ---- where none is taken
 
     @Test
-    void aDirectoryOfAnotherStoreIsRefused() {
+    void targetHoldingAnotherStoreIsRejected() {
         write(0, 5);
         SimulatedDirectory other = another();
         Map<String, String> before = content(other);
@@ -224,7 +224,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void oneThatWasWrittenToIsRefused() {
+    void modifiedTargetIsRejected() {
         write(0, 5);
         checkpoint(target);
         SimulatedDirectory own = copyOf(target);
@@ -239,7 +239,7 @@ class CheckpointTest extends CheckpointStores {
 
     /** Else the keys that were deleted there would be back, and versions would be given twice. */
     @Test
-    void oneThatWasWrittenToIsRefusedEvenIfNothingIsLeftOfThat() {
+    void modifiedTargetIsRejectedEvenIfChangesAreGone() {
         store.put(key(1), key(1));
         checkpoint(target);
         SimulatedDirectory own = copyOf(target);
@@ -253,7 +253,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void oneThatWasRestoredIsRefused() throws IOException {
+    void restoredStoreIsRejectedAsTarget() throws IOException {
         write(0, 10);
         checkpoint(target);
         SimulatedDirectory restored = new SimulatedDirectory();
@@ -262,7 +262,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void oneOfAStoreThatThisOneWasRestoredFromIsRefused() throws IOException {
+    void checkpointOfOriginIsRejectedAfterRestore() throws IOException {
         write(0, 10);
         checkpoint(target);
         SimulatedDirectory restored = new SimulatedDirectory();
@@ -270,30 +270,30 @@ class CheckpointTest extends CheckpointStores {
         Map<String, String> before = content(target);
         try (Stave other = open(restored)) {
             write(other, 10, 20);
-            assertThrows(IllegalArgumentException.class, () -> Inside.checkpoint(other, target));
+            assertThrows(IllegalArgumentException.class, () -> StoreInternals.checkpoint(other, target));
         }
         assertEquals(before, content(target));
     }
 
     @Test
-    void oneOfThisStoreInALifeThatWasTakenBackIsRefused() {
+    void targetFromDivergedHistoryIsRejected() {
         write(0, 10);
         store.close();
         SimulatedDirectory closed = copyOf(disk);
         try (Stave first = open(copyOf(closed))) {
             write(first, 10, 20);
-            Inside.checkpoint(first, target);
+            StoreInternals.checkpoint(first, target);
         }
         Map<String, String> before = content(target);
         try (Stave again = open(closed)) {
             write(again, 50, 20);
-            assertThrows(IllegalArgumentException.class, () -> Inside.checkpoint(again, target));
+            assertThrows(IllegalArgumentException.class, () -> StoreInternals.checkpoint(again, target));
         }
         assertEquals(before, content(target));
     }
 
     @Test
-    void oneThatIsOpenIsRefused() {
+    void openTargetIsRejected() {
         write(0, 5);
         checkpoint(target);
         SimulatedDirectory own = copyOf(target);
@@ -304,7 +304,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void aStoreThatHasLostItsManifestIsNotOverwritten() throws IOException {
+    void targetStoreWithoutManifestIsNotOverwritten() throws IOException {
         write(0, 5);
         SimulatedDirectory lost = another();
         assertTrue(lost.delete(ManifestFile.NAME));
@@ -316,7 +316,7 @@ class CheckpointTest extends CheckpointStores {
     // ---- what goes wrong
 
     @Test
-    void damageInTheStoreEndsItAndLeavesTheOneBefore() throws IOException {
+    void sourceCorruptionFailsAndKeepsPreviousCheckpoint() throws IOException {
         write(0, 5);
         checkpoint(target);
         Map<String, String> before = content(target);
@@ -330,7 +330,7 @@ class CheckpointTest extends CheckpointStores {
         damaged.damage(SegmentNames.segment(last.id()), bytes);
         try (Stave opened = open(damaged)) {
             CorruptionException corrupt =
-                    assertThrows(CorruptionException.class, () -> Inside.checkpoint(opened, target));
+                    assertThrows(CorruptionException.class, () -> StoreInternals.checkpoint(opened, target));
             assertTrue(String.valueOf(corrupt.getMessage()).contains(SegmentNames.segment(last.id())));
         }
         assertEquals(before, content(target));
@@ -338,7 +338,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void aFullDiskThereEndsItAndTheStoreGoesOn() throws IOException {
+    void fullTargetDiskFailsCheckpointButNotStore() throws IOException {
         write(0, 30);
         target.refuseLinks();
         target.capacity(10_000);
@@ -351,7 +351,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void aForceThatFailsThereDoesNotStopTheStore() {
+    void failedTargetFsyncDoesNotStopTheStore() {
         write(0, 30);
         target.failAt(1, Fault.EIO.on(Fault.Call.FORCE_NAMES));
         assertThrows(StoreIOException.class, () -> checkpoint(target));
@@ -366,7 +366,7 @@ class CheckpointTest extends CheckpointStores {
      */
     @Tag("proof")
     @Test
-    void everyOperationThereMayFail() {
+    void failureOfAnyTargetOperationIsSurvived() {
         write(0, 10);
         checkpoint(target);
         Map<String, String> before = content(target);
@@ -407,12 +407,12 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void aStoreThatIsClosedMeanwhileSaysSo() throws IOException {
+    void closeDuringCheckpointIsReported() throws IOException {
         write(0, 30);
         GateDirectory gate = new GateDirectory(target);
         Thread[] closer = new Thread[1];
         gate.rule((act, name, position, length) -> {
-            if (act == Act.LINK && closer[0] == null) {
+            if (act == FileOp.LINK && closer[0] == null) {
                 closer[0] = new Thread(store::close);
                 closer[0].start();
                 Background.await(() -> closer[0].getState() == Thread.State.WAITING);

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checkpoints taken while threads write and the background merges, each restored and compared: of each batch all or
- * nothing, no write that was acknowledged before is missing, and no thread's later write without its earlier ones.
+ * Takes checkpoints during concurrent writes and merges, then restores and checks each: batches are atomic, every write
+ * acknowledged earlier is present, and each thread's writes form a prefix.
  */
 class CheckpointUnderLoadTest {
 
@@ -47,7 +47,7 @@ class CheckpointUnderLoadTest {
     private final AtomicBoolean over = new AtomicBoolean();
 
     @Test
-    void eachIsOneMoment() throws Exception {
+    void everyCheckpointIsAConsistentPointInTime() throws Exception {
         try (Stave store = Stave.open(root.resolve("store"), OPTIONS)) {
             List<Background<Boolean>> writers = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) {

@@ -8,13 +8,13 @@ import io.stave.StoreClosedException;
 import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.LogFile;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** What a checkpoint does with one segment, which may be long. */
+/** Tests the transfer of a single, possibly large, segment to a checkpoint. */
 class FileCopierTest {
 
     private static final int WINDOWS = 4;
@@ -37,12 +37,12 @@ class FileCopierTest {
             }
         });
         target.rule((act, name, position, length) -> {
-            if (act == Act.READ && length == FileWindow.CAPACITY) {
+            if (act == FileOp.READ && length == FileWindow.CAPACITY) {
                 closed.set(true);
             }
         });
-        assertThrows(StoreClosedException.class, () -> copier.bring(log.sealed()));
+        assertThrows(StoreClosedException.class, () -> copier.transfer(log.sealed()));
         assertTrue(closed.get(), "the segment was not read");
-        assertEquals(2, target.count(Act.READ, GateDirectory::segment), "the header, and the first of its windows");
+        assertEquals(2, target.count(FileOp.READ, GateDirectory::segment), "the header, and the first of its windows");
     }
 }

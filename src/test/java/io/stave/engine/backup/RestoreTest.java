@@ -29,7 +29,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checkpoints and restores on the real file system, through the public calls. */
+/** Tests checkpoint and restore through the public API on the real file system. */
 @ExtendWith(QuietLog.class)
 class RestoreTest {
 
@@ -82,7 +82,7 @@ class RestoreTest {
 
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "needs Unix file attributes")
-    void filesAreSharedWithTheCheckpointAndNotWithWhatIsRestored() throws IOException {
+    void checkpointUsesHardLinksButRestoreCopies() throws IOException {
         Map<String, String> content = storeWithCheckpoint();
         Stave.restore(checkpoint, restored);
         for (Path segment : segments(checkpoint)) {
@@ -96,7 +96,7 @@ class RestoreTest {
 
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "a link to a mapped file cannot be replaced")
-    void copiedCheckpointSharesNoFileEvenWithAnEarlierOneThatDid() throws IOException {
+    void checkpointCopyReplacesEarlierHardLinks() throws IOException {
         Map<String, String> content = storeWithCheckpoint();
         try (Stave store = Stave.open(storePath, OPTIONS)) {
             CheckpointReport first = store.checkpointCopy(checkpoint);
@@ -114,7 +114,7 @@ class RestoreTest {
     }
 
     @Test
-    void eachHasAnIdentityOfItsOwn() throws IOException {
+    void everyRestoredStoreGetsANewId() throws IOException {
         storeWithCheckpoint();
         Stave.restore(checkpoint, restored);
         Stave.restore(checkpoint, root.resolve("another"));
@@ -133,7 +133,7 @@ class RestoreTest {
     }
 
     @Test
-    void whatIsRestoredGoesOn() {
+    void restoredStoreAcceptsWrites() {
         Map<String, String> content = storeWithCheckpoint();
         CheckpointReport report = Stave.restore(checkpoint, restored);
         assertEquals(report.segments(), report.copied());
@@ -148,14 +148,14 @@ class RestoreTest {
     }
 
     @Test
-    void aClosedStoreCanBeRestoredFrom() {
+    void closedStoreIsAValidRestoreSource() {
         Map<String, String> content = storeWithCheckpoint();
         Stave.restore(storePath, restored);
         assertEquals(content, content(restored));
     }
 
     @Test
-    void aStoreThatIsOpenIsNone() {
+    void openStoreIsRejectedAsRestoreSource() {
         try (Stave store = Stave.open(storePath, OPTIONS)) {
             CheckpointStores.write(store, 0, 5);
             assertThrows(IllegalArgumentException.class, () -> Stave.restore(storePath, restored));
@@ -164,7 +164,7 @@ class RestoreTest {
     }
 
     @Test
-    void nothingIsWrittenOverAStore() {
+    void restoreNeverOverwritesAStore() {
         Map<String, String> content = storeWithCheckpoint();
         try (Stave other = Stave.open(restored, OPTIONS)) {
             other.put(new byte[1], new byte[1]);
@@ -176,7 +176,7 @@ class RestoreTest {
     }
 
     @Test
-    void everyFlippedByteOfACheckpointIsFoundBeforeAnythingIsWritten() throws IOException {
+    void anyFlippedByteIsDetectedBeforeRestoreWrites() throws IOException {
         storeWithCheckpoint();
         // Copies, so that the store keeps its own.
         Path copy = root.resolve("copy");
@@ -199,7 +199,7 @@ class RestoreTest {
     }
 
     @Test
-    void whereThereIsNoCheckpointThatIsSaid() throws IOException {
+    void missingCheckpointIsReported() throws IOException {
         Files.createDirectories(checkpoint);
         StoreIOException none = assertThrows(StoreIOException.class, () -> Stave.restore(checkpoint, restored));
         assertTrue(String.valueOf(none.getMessage()).contains(checkpoint + " holds no checkpoint"));
@@ -208,7 +208,7 @@ class RestoreTest {
 
     /** The writer puts zeros ahead of itself, and the store has them mapped (I9). */
     @Test
-    void aCheckpointThatIsOpenedDoesNotShortenFilesThatItShares() throws IOException {
+    void openingACheckpointDoesNotTruncateSharedFiles() throws IOException {
         try (Stave store = Stave.open(storePath, OPTIONS)) {
             CheckpointStores.write(store, 0, 3);
             store.checkpoint(checkpoint);

@@ -24,12 +24,12 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** An open deletes the blobs that no record refers to, and no other one. */
+/** Tests that an open deletes exactly those blobs that no record references. */
 class BlobInventoryTest extends BlobStore {
 
     /** With and without hints. */
     @Test
-    void whateverAnOpenReadsItKnowsTheBlobs() throws IOException {
+    void blobsAreFoundByEveryRecoveryPath() throws IOException {
         store.put(KEY, bytes(1, 3000));
         store.put(OTHER, bytes(2, 3000));
         store.put(OTHER, bytes(3, 2000));
@@ -48,7 +48,7 @@ class BlobInventoryTest extends BlobStore {
     }
 
     @Test
-    void aRecordThatCannotBeReadKeepsEveryBlob() throws IOException {
+    void unreadableRecordPreventsBlobDeletion() throws IOException {
         store.put(KEY, bytes(1, 3000));
         store.put(OTHER, bytes(2, 3000));
         closeStore();
@@ -68,7 +68,7 @@ class BlobInventoryTest extends BlobStore {
     }
 
     @Test
-    void anOlderManifestDeletesNoBlob() throws IOException {
+    void staleManifestDeletesNoBlob() throws IOException {
         store.put(KEY, bytes(1, 10));
         closeStore();
         byte[] older = directory.content(ManifestFile.NAME);
@@ -84,7 +84,7 @@ class BlobInventoryTest extends BlobStore {
     }
 
     @Test
-    void blobsWithoutAManifestAreNoNewStore() throws IOException {
+    void blobsWithoutManifestAreNotTreatedAsNewStore() throws IOException {
         store.put(KEY, bytes(1, 3000));
         closeStore();
         for (String name : directory.list()) {
@@ -96,7 +96,7 @@ class BlobInventoryTest extends BlobStore {
     }
 
     @Test
-    void aJournalThatACrashLeftWithoutItsBlobGoes() throws IOException {
+    void journalWithoutBlobIsDeleted() throws IOException {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, ByteBuffer.wrap(bytes(1, CHUNK)));
         }
@@ -108,7 +108,7 @@ class BlobInventoryTest extends BlobStore {
     }
 
     @Test
-    void aJournalThatDoesNotVerifyGoesWithItsBlob() throws IOException {
+    void corruptJournalIsDeletedWithItsBlob() throws IOException {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, ByteBuffer.wrap(bytes(1, CHUNK)));
         }
@@ -123,7 +123,7 @@ class BlobInventoryTest extends BlobStore {
 
     /** Even where nothing is left of its upload: what else it stands for only a newer release knows. */
     @Test
-    void aJournalOfANewerFormatIsRefused() throws IOException {
+    void journalOfNewerFormatIsRejected() throws IOException {
         BlobUpload upload = store.beginUpload(KEY);
         closeStore();
         directory.delete(blobs().get(0));
@@ -143,7 +143,7 @@ class BlobInventoryTest extends BlobStore {
 
     /** It has an id that was never reserved here. */
     @Test
-    void aBlobOfAnotherStoreIsRefused() throws IOException {
+    void blobOfAnotherStoreIsRejected() throws IOException {
         closeStore();
         BlobOutput.create(directory, new StoreId(1, 2), 1, CHUNK).close();
         assertRefused();

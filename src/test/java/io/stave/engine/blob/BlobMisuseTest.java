@@ -27,14 +27,14 @@ import java.time.temporal.ChronoUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Limits and misuse. */
+/** Tests limits and misuse of the blob API. */
 class BlobMisuseTest extends BlobStore {
 
     @TempDir
     private Path real;
 
     @Test
-    void aRangeFarBehindTheEndIsEmpty() throws IOException {
+    void rangeFarPastTheEndIsEmpty() throws IOException {
         try (Stave disk = Stave.open(real, options)) {
             disk.put(KEY, bytes(1, 3000));
             try (BlobReader reader = disk.openReader(KEY)) {
@@ -48,7 +48,7 @@ class BlobMisuseTest extends BlobStore {
     }
 
     @Test
-    void anUploadMayLiveForEver() {
+    void uploadLifetimeMayBeInfinite() {
         options = options.uploadLifetime(ChronoUnit.FOREVER.getDuration());
         reopen();
         store.beginUpload(KEY).close();
@@ -57,12 +57,12 @@ class BlobMisuseTest extends BlobStore {
     }
 
     @Test
-    void optionsWithAnotherKeydirAreOthers() {
+    void optionsWithDifferentKeydirsAreNotEqual() {
         assertNotEquals(Options.defaults(), Options.defaults().keydir(Keydir.CHRONICLE));
     }
 
     @Test
-    void anUploadThatHasEndedSaysSo() {
+    void finishedUploadRejectsFurtherCalls() {
         BlobUpload upload = store.beginUpload(KEY);
         upload.write(0, ByteBuffer.wrap(bytes(1, 10)));
         upload.commit();
@@ -75,7 +75,7 @@ class BlobMisuseTest extends BlobStore {
 
     /** Its file is gone, and only the clock has said that it might go. */
     @Test
-    void whatHadExpiredIsItselfOrNothingOrSaidToBeGoneWhenTheClockIsSetBack() {
+    void expiredBlobNeverReadsWrongDataIfClockGoesBack() {
         store.put(KEY, bytes(1, 3000), WriteOptions.defaults().timeToLive(Duration.ofSeconds(1)));
         clock.advance(1000);
         store.planMerge();
@@ -95,7 +95,7 @@ class BlobMisuseTest extends BlobStore {
     }
 
     @Test
-    void anUploadOfNothingAndAWriterOfNothing() throws IOException {
+    void emptyUploadAndEmptyWriterStoreEmptyValue() throws IOException {
         options = options.blobThreshold(0);
         reopen();
         try (BlobUpload upload = store.beginUpload(KEY)) {

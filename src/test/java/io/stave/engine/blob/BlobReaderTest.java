@@ -15,7 +15,7 @@ import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Any part of a value can be read, of the one that was there when the reader was opened, and damage is found. */
+/** Tests that a reader can read any range, keeps seeing the value it was opened on, and detects corruption. */
 class BlobReaderTest extends BlobStore {
 
     private BlobReader reader() {
@@ -42,7 +42,7 @@ class BlobReaderTest extends BlobStore {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 10, 1000, 1001, 1024, 1025, 3000})
-    void anyRange(int length) throws IOException {
+    void readsAnyRange(int length) throws IOException {
         byte[] value = bytes(1, length);
         long version = store.put(KEY, value);
         try (BlobReader reader = reader()) {
@@ -74,7 +74,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void aStream() throws IOException {
+    void readsAsInputStream() throws IOException {
         byte[] value = bytes(1, 3000);
         store.put(KEY, value);
         try (InputStream stream = reader().stream()) {
@@ -89,7 +89,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void itCannotBeWrittenTo() {
+    void readerRejectsWrites() {
         store.put(KEY, bytes(1, 3000));
         try (BlobReader reader = reader()) {
             assertThrows(NonWritableChannelException.class, () -> reader.write(ByteBuffer.allocate(1)));
@@ -102,7 +102,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void itGoesOnReadingWhatWasThere() throws IOException {
+    void readerKeepsItsValueAfterOverwrite() throws IOException {
         store.put(KEY, bytes(1, 3000));
         try (BlobReader reader = reader()) {
             store.put(KEY, bytes(2, 3000));
@@ -116,7 +116,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void everyWayOfReading() {
+    void allReadMethodsReturnTheSameValue() {
         byte[] value = bytes(1, 3000);
         long version = store.put(KEY, value);
         Entry entry = store.getEntry(KEY);
@@ -135,7 +135,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void aSnapshotKeepsTheBlobsOfItsMoment() throws IOException {
+    void snapshotPinsItsBlobs() throws IOException {
         store.put(KEY, bytes(1, 3000));
         Snapshot snapshot = store.snapshot();
         store.put(KEY, bytes(2, 3000));
@@ -150,7 +150,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void aBlobStaysUntilTheLastOfItsSnapshotsIsClosed() throws IOException {
+    void blobIsKeptUntilItsLastSnapshotCloses() throws IOException {
         store.put(KEY, bytes(1, 3000));
         Snapshot first = store.snapshot();
         Snapshot second = store.snapshot();
@@ -164,7 +164,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void aReaderThatHasFoundAValueCanOpenItsBlobAlthoughItIsReplaced() {
+    void overwriteDuringGetDoesNotDeleteItsBlob() {
         GateDirectory gate = new GateDirectory(new SimulatedDirectory());
         try (Stave begun = Engine.open(gate, options, true)) {
             begun.put(KEY, bytes(1, 3000));
@@ -175,7 +175,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void norDoesTheEndOfASnapshotTakeItAway() {
+    void snapshotCloseDuringGetDoesNotDeleteItsBlob() {
         GateDirectory gate = new GateDirectory(new SimulatedDirectory());
         try (Stave begun = Engine.open(gate, options, true)) {
             begun.put(KEY, bytes(1, 3000));
@@ -191,7 +191,7 @@ class BlobReaderTest extends BlobStore {
     private static void beforeTheBlobIsOpened(GateDirectory gate, Runnable action) {
         boolean[] done = {false};
         gate.rule((act, name, position, length) -> {
-            if (act == Act.OPEN && name.endsWith(".blob") && !done[0]) {
+            if (act == FileOp.OPEN && name.endsWith(".blob") && !done[0]) {
                 done[0] = true;
                 action.run();
             }
@@ -199,7 +199,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void everyDamagedByteIsFound() throws IOException {
+    void everyCorruptByteIsDetected() throws IOException {
         byte[] value = bytes(1, 1030);
         store.put(KEY, value);
         store.put(OTHER, bytes(2, 10));
@@ -235,7 +235,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void aMissingBlobIsDamageOfItsKeyAlone() throws IOException {
+    void missingBlobAffectsOnlyItsKey() throws IOException {
         store.put(KEY, bytes(1, 3000));
         store.put(OTHER, bytes(2, 3000));
         closeStore();
@@ -251,7 +251,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void twoBlobsThatWereSwappedAreFound() throws IOException {
+    void swappedBlobsAreDetected() throws IOException {
         store.put(KEY, bytes(1, 3000));
         store.put(OTHER, bytes(2, 3000));
         closeStore();

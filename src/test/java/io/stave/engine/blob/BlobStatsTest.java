@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** How many large values there are, and how long. */
+/** Tests the blob count and size statistics. */
 class BlobStatsTest extends BlobStore {
 
     private void expect(long count, long bytes, long pinned) {
@@ -17,7 +17,7 @@ class BlobStatsTest extends BlobStore {
     }
 
     @Test
-    void everyLargeValueCountsOnce() throws IOException {
+    void everyBlobIsCountedOnce() throws IOException {
         expect(0, 0, 0);
         store.put(KEY, bytes(1, THRESHOLD));
         expect(0, 0, 0);
@@ -39,7 +39,7 @@ class BlobStatsTest extends BlobStore {
     }
 
     @Test
-    void whatASnapshotHoldsIsPinned() {
+    void blobsHeldBySnapshotCountAsPinned() {
         store.put(KEY, bytes(1, 2000));
         try (Snapshot snapshot = store.snapshot()) {
             store.delete(KEY);

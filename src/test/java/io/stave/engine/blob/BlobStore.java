@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 
-/** A store for tests of large values, in memory: longer than 1,000 bytes is large, and a chunk has 512. */
+/** In-memory store fixture for blob tests. Values over 1,000 bytes are blobs, with 512-byte chunks. */
 abstract class BlobStore {
 
     static final int CHUNK = 512;

@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** What an upload has acknowledged survives a crash, and nothing is to be seen of it before it is committed. */
+/** Tests that acknowledged chunks of an upload survive a crash, and that an upload is invisible until committed. */
 class BlobUploadTest extends BlobStore {
 
     private static final byte[] VALUE = bytes(7, 3 * CHUNK + 100);
@@ -34,7 +34,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void chunksInAnyOrderAcrossCrashes() throws IOException {
+    void chunksMayArriveInAnyOrderAcrossCrashes() throws IOException {
         long id;
         try (BlobUpload upload = store.beginUpload(KEY)) {
             id = upload.id();
@@ -69,7 +69,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void aChunkMayBeSentAgain() {
+    void chunkMayBeResent() {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, ByteBuffer.wrap(bytes(1, CHUNK)));
             upload.write(1, ByteBuffer.wrap(bytes(2, CHUNK)));
@@ -89,7 +89,7 @@ class BlobUploadTest extends BlobStore {
 
     /** The two differ by the polynomial of the checksum. */
     @Test
-    void anotherChunkWithTheSameChecksumTakesThePlaceOfTheFirst() {
+    void chunkWithCollidingChecksumStillReplacesTheOld() {
         byte[] first = bytes(1, CHUNK);
         byte[] second = first.clone();
         for (int bit = 0; bit <= 32; bit++) {
@@ -123,7 +123,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void aConditionThatDoesNotHoldLeavesTheUpload() throws IOException {
+    void failedConditionKeepsTheUploadOpen() throws IOException {
         store.put(KEY, bytes(1, 10));
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, chunk(0));
@@ -137,7 +137,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void anAbortedUploadIsGone() throws IOException {
+    void abortedUploadIsDeleted() throws IOException {
         BlobUpload upload = store.beginUpload(KEY);
         upload.write(0, chunk(0));
         upload.abort();
@@ -149,14 +149,14 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void onlyOneHasItOpen() {
+    void openUploadCannotBeResumed() {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             assertThrows(IllegalStateException.class, () -> store.resumeUpload(upload.id()));
         }
     }
 
     @Test
-    void anOldOneIsGivenUp() throws IOException {
+    void expiredUploadIsDiscarded() throws IOException {
         options = options.uploadLifetime(Duration.ofHours(1));
         reopen();
         store.beginUpload(KEY).close();
@@ -177,7 +177,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void aClosedStoreLeavesItToBeResumed() {
+    void uploadCanBeResumedAfterStoreClose() {
         BlobUpload upload = store.beginUpload(KEY);
         upload.write(0, chunk(0));
         closeStore();
@@ -192,7 +192,7 @@ class BlobUploadTest extends BlobStore {
 
     /** As long as an entry, and nothing but zeros: read as one, it would take chunk 0 away. */
     @Test
-    void anEntryThatIsTornIsNone() throws IOException {
+    void tornJournalEntryIsIgnored() throws IOException {
         BlobUpload upload = store.beginUpload(KEY);
         upload.write(0, chunk(0));
         closeStore();
@@ -212,7 +212,7 @@ class BlobUploadTest extends BlobStore {
 
     /** Both its files could be back after a power failure, when its blob has been given up. */
     @Test
-    void aCommittedUploadDoesNotComeBackWhenItsValueIsReplaced() {
+    void committedUploadDoesNotReappearAfterOverwrite() {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, chunk(0));
             upload.commit();
@@ -225,7 +225,7 @@ class BlobUploadTest extends BlobStore {
 
     /** Its chunks were acknowledged, and its journal is gone with the commit, whose names are forced. */
     @Test
-    void aCommitIsForcedWhateverItsDurability() {
+    void commitIsSyncedRegardlessOfDurability() {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, chunk(0));
             upload.commit(WriteOptions.defaults().durability(Durability.OS));
@@ -235,7 +235,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void everyOperationMayBeTheLast() {
+    void uploadSurvivesCrashAtEveryOperation() {
         for (int point = 0; ; point++) {
             SimulatedDirectory disk = new SimulatedDirectory();
             Stave begun = Engine.open(disk, options, true);
@@ -254,7 +254,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void aChunkThatIsWrittenOverIsOneOrTheOtherOrNotThere() {
+    void crashInChunkOverwriteLeavesOldNewOrNoChunk() {
         byte[] first = bytes(1, CHUNK);
         byte[] second = bytes(2, CHUNK);
         boolean died;

@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A large value becomes that of its key at the commit, all of it or nothing, whichever way it is written. */
+/** Tests that a blob becomes visible atomically at commit, however it is written. */
 class BlobWriterTest extends BlobStore {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 511, 512, 513, 999, 1000, 1001, 1023, 1024, 1025, 5000, 70_000})
-    void everyWayOfWritingGivesTheSameValue(int length) throws IOException {
+    void allWriteMethodsStoreTheSameValue(int length) throws IOException {
         byte[] value = bytes(length, length);
         store.put(KEY, value);
         assertArrayEquals(value, store.get(KEY));
@@ -59,7 +59,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void nothingIsSeenBeforeTheCommit() throws IOException {
+    void valueIsInvisibleBeforeCommit() throws IOException {
         store.put(KEY, bytes(1, 10));
         try (BlobWriter writer = store.openWriter(KEY)) {
             writer.write(ByteBuffer.wrap(bytes(2, 5000)));
@@ -71,7 +71,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void anEndedWriterRefuses() {
+    void finishedWriterRejectsWrites() {
         BlobWriter writer = store.openWriter(KEY);
         writer.abort();
         writer.abort();
@@ -82,7 +82,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void aStreamThatFailsLeavesTheOldValue() throws IOException {
+    void failingStreamKeepsTheOldValue() throws IOException {
         store.put(KEY, bytes(1, 2000));
         InputStream broken = new InputStream() {
             private int left = 5000;
@@ -102,7 +102,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void whatIsExpectedMustCome() {
+    void declaredLengthIsEnforced() {
         try (BlobWriter writer = store.openWriter(KEY).expect(2000)) {
             writer.write(ByteBuffer.wrap(bytes(1, 1500)));
             assertThrows(IllegalArgumentException.class, () -> writer.expect(1499));
@@ -114,7 +114,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void conditionsHoldOrNothingChanges() throws IOException {
+    void failedConditionChangesNothing() throws IOException {
         byte[] value = bytes(1, 3000);
         assertEquals(0, store.compareAndSet(KEY, 5, value));
         assertNull(store.get(KEY));
@@ -139,7 +139,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void deletingGivesTheSpaceBack() throws IOException {
+    void deleteRemovesTheBlobFile() throws IOException {
         store.put(KEY, bytes(1, 3000));
         store.put(OTHER, bytes(2, 3000));
         assertEquals(2, blobs().size());
@@ -151,7 +151,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void aValueExpiresWithItsBlob() throws IOException {
+    void expiryRemovesTheBlobFile() throws IOException {
         store.put(KEY, bytes(1, 3000), WriteOptions.defaults().timeToLive(Duration.ofSeconds(1)));
         store.put(OTHER, bytes(2, 3000), WriteOptions.defaults().timeToLive(Duration.ofSeconds(9)));
         assertNotNull(store.getEntry(KEY).expiry());
@@ -165,7 +165,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void aChangedExpiryKeepsTheBlob() throws IOException {
+    void setExpiryKeepsTheBlobFile() throws IOException {
         long version = store.put(KEY, bytes(1, 3000));
         List<String> before = blobs();
         Instant expiry = clock.instant().plusSeconds(5);
@@ -182,7 +182,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void aMergeCopiesTheRecordAndNotTheFile() throws IOException {
+    void mergeCopiesTheReferenceButNotTheBlob() throws IOException {
         store.put(KEY, bytes(1, 3000));
         List<String> before = blobs();
         for (int i = 0; i < 20; i++) {
@@ -196,7 +196,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void afterAPowerCutItIsTheOldValueOrTheNew() {
+    void powerLossLeavesOldOrNewValue() {
         store.put(KEY, bytes(1, 3000));
         store.put(KEY, bytes(2, 3000), WriteOptions.defaults().durability(Durability.OS));
         crash(CrashState.syncedOnly());
@@ -205,7 +205,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void theOldBlobStaysUntilTheNewRecordIsForced() throws IOException {
+    void oldBlobIsKeptUntilNewRecordIsSynced() throws IOException {
         store.put(KEY, bytes(1, 3000));
         store.put(KEY, bytes(2, 10), WriteOptions.defaults().durability(Durability.OS));
         assertEquals(List.of(), blobs(), "it is forced, for it has made a blob superfluous");
@@ -214,7 +214,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void orphansGoAtTheOpen() throws IOException {
+    void orphanBlobsAreDeletedOnOpen() throws IOException {
         store.put(KEY, bytes(1, 3000));
         List<String> before = blobs();
         BlobWriter writer = store.openWriter(OTHER);
@@ -228,7 +228,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void aFullDiskRefusesItAndLosesNothing() throws IOException {
+    void fullDiskRejectsBlobWithoutDataLoss() throws IOException {
         store.put(KEY, bytes(1, 3000));
         BlobWriter writer = store.openWriter(OTHER);
         writer.write(ByteBuffer.wrap(bytes(2, 5000)));
@@ -245,7 +245,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void aValueOfWhichAPartWasRefusedCannotBeCommitted() {
+    void commitFailsAfterARejectedWrite() {
         try (BlobWriter writer = store.openWriter(KEY)) {
             writer.write(ByteBuffer.wrap(bytes(1, 5000)));
             directory.takeWhatIsFree();
@@ -258,7 +258,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void aClosedStoreEndsItsWriters() throws IOException {
+    void storeCloseInvalidatesItsWriters() throws IOException {
         BlobWriter writer = store.openWriter(KEY);
         writer.write(ByteBuffer.wrap(bytes(1, 5000)));
         closeStore();
@@ -271,7 +271,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void asynchronousPutsAndTheirLimitAreAsEver() {
+    void asyncPutKeepsItsValueLengthLimit() {
         byte[] tooLong = new byte[Stave.MAX_VALUE_LENGTH + 1];
         assertThrows(IllegalArgumentException.class, () -> store.putAsync(KEY, tooLong));
         assertTrue(store.putAsync(KEY, bytes(1, 3000)).join() > 0);

@@ -17,8 +17,8 @@ import io.stave.Stave;
 import io.stave.ValueTooLargeException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.ChildJvm;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cursor reports only what happened to a blob, and always gets past it. */
+/** Tests that a change cursor reports blob changes accurately and never gets stuck on a blob. */
 @ExtendWith(QuietLog.class)
 class BlobChangesTest {
 
@@ -62,7 +62,7 @@ class BlobChangesTest {
     }
 
     @Test
-    void replacedBlobIsNoDeleteAndTheVersionWaitsForItsSuccessor() throws IOException {
+    void replacedBlobIsNotADeleteAndHoldsBackTheVersion() throws IOException {
         try (Stave store = Engine.open(disk, options, true);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put("first".getBytes(), new byte[1]);
@@ -90,7 +90,7 @@ class BlobChangesTest {
     }
 
     @Test
-    void expiredBlobIsADeleteOnceItsFileIsGone() throws IOException {
+    void expiredBlobIsReportedAsDeleteOnceFileIsGone() throws IOException {
         try (Stave store = Engine.open(disk, options, true);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMinutes(1)));
@@ -103,14 +103,14 @@ class BlobChangesTest {
     }
 
     @Test
-    void readOnlyCursorGetsPastABlobThatTheWriterHasReplaced() {
+    void readOnlyCursorSkipsBlobReplacedByWriter() {
         try (Stave store = Engine.open(disk, options, true)) {
             store.put(BLOB, new byte[2000]);
-            Inside.periodicSync(store).mark();
+            StoreInternals.periodicSync(store).mark();
             try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true);
                     Changes.Cursor changes = reader.changes(ALL).after(0)) {
                 store.put(BLOB, new byte[3000]);
-                Inside.periodicSync(store).mark();
+                StoreInternals.periodicSync(store).mark();
                 assertEquals(List.of("blob 3000"), take(changes));
             }
         }

@@ -15,7 +15,7 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A follower that is many windows behind. */
+/** Tests a change cursor that lags by many search windows. */
 @ExtendWith(QuietLog.class)
 class CatchUpTest {
 
@@ -45,7 +45,7 @@ class CatchUpTest {
             Options.defaults().mergePolicy(MergePolicy.manual()).durability(Durability.OS);
 
     private static Changes.Cursor cursor(Stave store) {
-        StoreChanges.Store changes = Inside.changes(store);
+        StoreChanges.Store changes = StoreInternals.changes(store);
         return new ChangeCursor(changes, new byte[0], true, StoreChanges.start(changes, 0), WINDOW);
     }
 
@@ -62,7 +62,7 @@ class CatchUpTest {
 
     @ParameterizedTest
     @ValueSource(ints = {4 << 10, 64 << 10, 8 << 20})
-    void versionAdvancesFromBatchEndToBatchEnd(int segmentLength) {
+    void versionAdvancesOnlyToBatchBoundaries(int segmentLength) {
         try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(segmentLength), true);
                 Changes.Cursor changes = cursor(store)) {
             fill(store, 100);
@@ -76,7 +76,7 @@ class CatchUpTest {
     }
 
     @Test
-    void versionStaysOutsideABatchThatIsLongerThanAWindow() {
+    void versionNeverSplitsBatchLongerThanAWindow() {
         try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, true);
                 Changes.Cursor changes = cursor(store)) {
             Batch batch = new Batch();
@@ -94,7 +94,7 @@ class CatchUpTest {
 
     /** The follower lacks the first value of key0 until the last write, so it has no earlier state of the store. */
     @Test
-    void versionWaitsForTheSuccessorOfARecordThatAMergeHasDropped() {
+    void versionWaitsForSuccessorOfMergedAwayRecord() {
         try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(4096), true);
                 Changes.Cursor changes = cursor(store)) {
             fill(store, 50);
@@ -138,7 +138,7 @@ class CatchUpTest {
     }
 
     @Test
-    void damagedRecordIsReportedOnceAndTheOthersFollow(@TempDir Path path) throws IOException {
+    void corruptRecordIsReportedOnceAndThenSkipped(@TempDir Path path) throws IOException {
         try (Stave store = Stave.open(path, OPTIONS)) {
             fill(store, 20);
         }

@@ -21,7 +21,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A cursor goes on behind a crash at any operation of a delete, of merges and of a close, and misses no delete. */
+/**
+ * Tests that a cursor resumes without missing a delete after a crash at any file operation of a delete, merge or close.
+ */
 @ExtendWith(QuietLog.class)
 class ChangesCrashTest {
 
@@ -29,12 +31,12 @@ class ChangesCrashTest {
             Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
 
     /** What was acknowledged before the crash. */
-    private static final class Told {
+    private static final class Acknowledged {
         private long version;
         private boolean deleted;
     }
 
-    private static void live(SimulatedDirectory disk, Told told) {
+    private static void live(SimulatedDirectory disk, Acknowledged told) {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             for (int i = 0; i < 8; i++) {
                 told.version = store.put(("key" + i).getBytes(), new byte[900]);
@@ -62,12 +64,12 @@ class ChangesCrashTest {
     }
 
     @Test
-    void deletesAreFoundBehindACrashAtAnyOperation() {
+    void noDeleteIsMissedAfterCrashAtAnyOperation() {
         int crashes = 0;
         for (int operation = 1; ; operation++) {
             SimulatedDirectory disk = new SimulatedDirectory();
             disk.dieAt(operation);
-            Told told = new Told();
+            Acknowledged told = new Acknowledged();
             try {
                 live(disk, told);
             } catch (StaveException e) {
@@ -91,7 +93,7 @@ class ChangesCrashTest {
                 IntStream.range(0, 4).mapToObj(CrashState::random));
     }
 
-    private static void judge(SimulatedDirectory disk, Told told, String where) {
+    private static void judge(SimulatedDirectory disk, Acknowledged told, String where) {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             List<String> keys = behind(store, told.version);
             assertEquals("-key1", keys.isEmpty() ? "nothing" : keys.get(0), where);

@@ -19,8 +19,8 @@ import io.stave.StaveException;
 import io.stave.StaveReader;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.SimulatedProcess;
@@ -41,8 +41,8 @@ import net.jqwik.api.Tag;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Random lives of a store, with crashes, merges, reopens and a clock that moves, and of readers who follow it, stop
- * anywhere, and go on later. Each time a reader has come to a version, it has the store as that was then.
+ * Property tests with random store histories (crashes, merges, reopens, clock changes) and followers that stop and
+ * resume at any point. Whenever a follower reaches a version, its copy must equal the store at that version.
  */
 @Tag("proof")
 class ChangesProperties {
@@ -52,12 +52,12 @@ class ChangesProperties {
     private static final long HOUR = Duration.ofHours(1).toMillis();
 
     static {
-        Silence.please();
+        Silence.enable();
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void readersMissNothingOrAreTold(@ForAll long seed) {
-        Life life = new Life(seed, Options.defaults());
+    void followersMissNothingOrGetAnError(@ForAll long seed) {
+        Scenario life = new Scenario(seed, Options.defaults());
         for (int i = 0; i < STEPS; i++) {
             life.step();
         }
@@ -65,8 +65,8 @@ class ChangesProperties {
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void soDoReadersOfOtherProcesses(@ForAll long seed) {
-        Life life = new Life(seed, Options.defaults().keepChanges(Duration.ofDays(1)));
+    void readOnlyFollowersMissNothingOrGetAnError(@ForAll long seed) {
+        Scenario life = new Scenario(seed, Options.defaults().keepChanges(Duration.ofDays(1)));
         life.otherProcess = true;
         for (int i = 0; i < STEPS; i++) {
             life.step();
@@ -78,7 +78,7 @@ class ChangesProperties {
     private record Written(
             long version, String key, @Nullable Integer value, long expiry) {}
 
-    private static final class Life {
+    private static final class Scenario {
         private final Random random;
         private final Options options;
         private final TestClock clock = new TestClock(1_000_000 * HOUR);
@@ -94,7 +94,7 @@ class ChangesProperties {
 
         private boolean otherProcess;
 
-        Life(long seed, Options options) {
+        Scenario(long seed, Options options) {
             this.random = new Random(seed);
             this.options = options.segmentLength(4096)
                     .mergePolicy(MergePolicy.manual())
@@ -135,7 +135,7 @@ class ChangesProperties {
 
         /** When time passes, nothing is left that is not forced. */
         private void go(long millis) {
-            Inside.periodicSync(store).mark();
+            StoreInternals.periodicSync(store).mark();
             clock.advance(millis);
             latest = Math.max(latest, clock.millis());
             readers.forEach(reader -> reader.away += millis);
@@ -213,7 +213,7 @@ class ChangesProperties {
         }
 
         void end() {
-            Inside.periodicSync(store).mark();
+            StoreInternals.periodicSync(store).mark();
             readers.forEach(reader -> {
                 reader.read(100_000);
                 assertEquals(contents(store), alive(reader.copy));
@@ -308,7 +308,8 @@ class ChangesProperties {
                 try (Changes.Cursor checked = token == null ? all.after(0) : all.resume(token)) {
                     crashed = false;
                     ResumeToken start = ResumeToken.decode(checked.token());
-                    return new ChangeCursor(Inside.changes(store), new byte[0], true, start, 1 + random.nextInt(5));
+                    return new ChangeCursor(
+                            StoreInternals.changes(store), new byte[0], true, start, 1 + random.nextInt(5));
                 }
             }
         }
@@ -388,7 +389,7 @@ class ChangesProperties {
             /** Needs many searches for few changes. */
             private Changes.Cursor few(long after) {
                 try (Changes.Cursor unused = store.changes(new byte[0]).after(after)) {
-                    StoreChanges.Store changes = Inside.changes(store);
+                    StoreChanges.Store changes = StoreInternals.changes(store);
                     return new ChangeCursor(
                             changes, new byte[0], true, StoreChanges.start(changes, after), 1 + random.nextInt(5));
                 }
@@ -415,7 +416,7 @@ class ChangesProperties {
                 copy = new TreeMap<>();
                 try (Snapshot snapshot = store.snapshot();
                         Snapshot.Cursor<Entry> entries = snapshot.entries()) {
-                    entries.forEachRemaining(entry -> copy.put(new String(entry.key()), Life.written(entry)));
+                    entries.forEachRemaining(entry -> copy.put(new String(entry.key()), Scenario.written(entry)));
                     version = snapshot.version();
                 }
                 away = 0;

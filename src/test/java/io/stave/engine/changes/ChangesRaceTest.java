@@ -8,7 +8,7 @@ import io.stave.MergePolicy;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.QuietLog;
 import java.time.Duration;
@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What happens to the store while a follower looks for changes does not mislead it. */
+/** Tests store changes that race with a follower's search for changes. */
 @ExtendWith(QuietLog.class)
 class ChangesRaceTest {
 
@@ -26,7 +26,7 @@ class ChangesRaceTest {
 
     private Changes.Cursor follow(Stave store, long version) {
         StoreChanges.Store changes =
-                Inside.changes(store, () -> meanwhile.getAndSet(NOTHING).run());
+                StoreInternals.changes(store, () -> meanwhile.getAndSet(NOTHING).run());
         return new ChangeCursor(
                 changes, new byte[0], true, StoreChanges.start(changes, version), ChangeSearch.MAX_WINDOW);
     }
@@ -40,7 +40,7 @@ class ChangesRaceTest {
     }
 
     @Test
-    void mergeThatDropsADeleteJustBeforeTheSegmentsAreListedIsTold() {
+    void deleteDroppedByRacingMergeIsReportedAsLost() {
         try (Stave store = open()) {
             long version = store.put("a".getBytes(), new byte[1]);
             try (Changes.Cursor changes = follow(store, version)) {

@@ -21,8 +21,8 @@ import io.stave.Stave;
 import io.stave.StoreClosedException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who follows a store gets each change that is durable, or is told that some may be missing. */
+/** Tests that a follower either receives every durable change or gets an error saying that changes were lost. */
 @ExtendWith(QuietLog.class)
 class ChangesTest {
 
@@ -91,7 +91,7 @@ class ChangesTest {
     }
 
     @Test
-    void lastChangeOfEachKeyComesInTheOrderOfTheVersions() {
+    void lastChangeOfEachKeyArrivesInVersionOrder() {
         try (Stave store = open(directory)) {
             store.put(bytes("a"), bytes("1"));
             store.put(bytes("b"), bytes("1"));
@@ -105,7 +105,7 @@ class ChangesTest {
     }
 
     @Test
-    void onlyKeysWithThePrefixAreShownAndTheVersionGoesOn() {
+    void prefixFiltersChangesButVersionStillAdvances() {
         try (Stave store = open(directory);
                 Changes.Cursor changes =
                         store.changes(bytes("user/")).keysOnly().after(0)) {
@@ -117,7 +117,7 @@ class ChangesTest {
     }
 
     @Test
-    void putsAreFollowedFromAnyVersionAndKeepNothing() {
+    void putsOnlyCursorNeedsNoTombstoneRetention() {
         try (Stave store = open(directory)) {
             long first = store.put(bytes("a"), bytes("1"));
             store.put(bytes("b"), bytes("1"));
@@ -149,7 +149,7 @@ class ChangesTest {
     }
 
     @Test
-    void whatIsNotForcedIsNotShown() {
+    void unsyncedWritesAreNotDelivered() {
         try (Stave store = open(directory);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(bytes("a"), bytes("1"), WriteOptions.defaults().durability(Durability.OS));
@@ -160,10 +160,10 @@ class ChangesTest {
     }
 
     @Test
-    void whoWaitsIsWokenByAWrite(@TempDir Path path) {
+    void waitingCursorIsWokenByWrite(@TempDir Path path) {
         try (Stave store = Stave.open(path);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
-            Inside.periodicSync(store).neverIdle();
+            StoreInternals.periodicSync(store).neverIdle();
             for (int i = 0; i < 50; i++) {
                 CompletableFuture<Change> next = CompletableFuture.supplyAsync(() -> changes.next(LONG));
                 store.put(bytes("a"), bytes("" + i));
@@ -173,7 +173,7 @@ class ChangesTest {
     }
 
     @Test
-    void whoWaitsIsWokenByALaterForce(@TempDir Path path) {
+    void waitingCursorIsWokenByLaterFsync(@TempDir Path path) {
         try (Stave store = Stave.open(path);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             CompletableFuture<Change> next = CompletableFuture.supplyAsync(() -> changes.next(LONG));
@@ -183,7 +183,7 @@ class ChangesTest {
     }
 
     @Test
-    void readerInAnotherProcessWaitsToo(@TempDir Path path) {
+    void readOnlyCursorWaitsForChanges(@TempDir Path path) {
         try (Stave store = Stave.open(path);
                 ReadOnlyStave reader = Stave.openReadOnly(path);
                 Changes.Cursor changes = reader.changes(ALL).after(reader.version())) {
@@ -194,7 +194,7 @@ class ChangesTest {
     }
 
     @Test
-    void closeOfTheStoreEndsTheWait(@TempDir Path path) {
+    void storeCloseEndsTheWait(@TempDir Path path) {
         Stave store = Stave.open(path);
         Changes.Cursor changes = store.changes(ALL).after(0);
         CompletableFuture<Throwable> thrown =
@@ -205,7 +205,7 @@ class ChangesTest {
     }
 
     @Test
-    void interruptEndsTheWaitAndStays(@TempDir Path path) {
+    void interruptEndsTheWaitAndKeepsTheFlag(@TempDir Path path) {
         try (Stave store = Stave.open(path);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             Thread.currentThread().interrupt();
@@ -215,7 +215,7 @@ class ChangesTest {
     }
 
     @Test
-    void deletesStayForADayAndThenReadersAreTold() {
+    void deletesAreRetainedForADayThenReportedLost() {
         try (Stave store = open(directory)) {
             long version = store.put(bytes("a"), bytes("1"));
             assertEquals(List.of(), behind(store, version));
@@ -237,7 +237,7 @@ class ChangesTest {
 
     /** Deletes that were forgotten are of keys that this reader does not have. */
     @Test
-    void whoBeginsWithNothingIsShownAllThatIsThereWhateverWasForgotten() {
+    void cursorFromZeroGetsAllKeysDespiteDroppedDeletes() {
         try (Stave store = open(directory)) {
             store.put(bytes("a"), bytes("1"));
             store.put(bytes("b"), bytes("1"));
@@ -257,7 +257,7 @@ class ChangesTest {
     }
 
     @Test
-    void nothingIsKeptWhileNobodyFollows() throws IOException {
+    void tombstonesAreNotRetainedWithoutFollowers() throws IOException {
         try (Stave store = open(directory)) {
             long version = store.put(bytes("a"), bytes("1"));
             store.delete(bytes("a"));
@@ -278,7 +278,7 @@ class ChangesTest {
 
     /** As while a server opens its store. */
     @Test
-    void clockThatIsWrongForAMomentForgetsNothing() {
+    void briefClockJumpDropsNoTombstones() {
         long now = clock.millis();
         long version;
         try (Stave store = open(directory)) {
@@ -297,7 +297,7 @@ class ChangesTest {
     }
 
     @Test
-    void valueThatHasExpiredAndIsGoneIsShownAsDeleted() {
+    void reclaimedExpiredValueIsReportedAsDelete() {
         try (Stave store = open(directory)) {
             long version = store.put(bytes("a"), bytes("1"));
             assertEquals(List.of(), behind(store, version));
@@ -329,7 +329,7 @@ class ChangesTest {
 
     /** It carries what it does not know along as if these were other stores, and its merges keep no deletes. */
     @Test
-    void olderReleaseThatHasOpenedTheStoreIsNoticed() throws IOException {
+    void openByOlderReleaseIsReportedAsLostChanges() throws IOException {
         long version;
         try (Stave store = open(directory)) {
             version = store.put(bytes("a"), bytes("1"));
@@ -362,11 +362,11 @@ class ChangesTest {
     }
 
     @Test
-    void readerOfAnotherProcessIsToldWhatTheWriterDoesNotKeep() {
+    void readOnlyCursorFailsIfWriterDroppedADelete() {
         try (Stave store = open(directory);
                 ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(directory), options, true)) {
             long version = store.put(bytes("a"), bytes("1"));
-            Inside.periodicSync(store).mark();
+            StoreInternals.periodicSync(store).mark();
             reader.refresh();
             try (Changes.Cursor changes = reader.changes(ALL).after(version)) {
                 assertEquals(List.of(), take(changes));
@@ -380,7 +380,7 @@ class ChangesTest {
     }
 
     @Test
-    void largeValueIsReadWhole(@TempDir Path path) {
+    void blobIsDeliveredInFull(@TempDir Path path) {
         byte[] large = new byte[100_000];
         try (Stave store = Stave.open(path, Options.defaults().blobThreshold(1024));
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
@@ -393,7 +393,7 @@ class ChangesTest {
     }
 
     @Test
-    void segmentThatAMergeTakesAwayIsLookedForAgain() {
+    void cursorSearchesAgainAfterMergeRemovesItsSegment() {
         try (Stave store = open(directory);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             for (int i = 0; i < 40; i++) {
@@ -413,7 +413,7 @@ class ChangesTest {
     }
 
     @Test
-    void repairForgetsWhatWasKept(@TempDir Path path) throws IOException {
+    void repairDiscardsRetainedChanges(@TempDir Path path) throws IOException {
         Path segment = path.resolve("0000000000000001.seg");
         long version;
         try (Stave store = Stave.open(path, options)) {
@@ -431,7 +431,7 @@ class ChangesTest {
     }
 
     @Test
-    void versionsThatNeverWereAreRefused() {
+    void futureVersionsAreRejected() {
         try (Stave store = open(directory)) {
             long version = store.put(bytes("a"), bytes("1"));
             assertThrows(ChangesLostException.class, () -> store.changes(ALL).after(version + 1));

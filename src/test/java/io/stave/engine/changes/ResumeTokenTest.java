@@ -14,8 +14,8 @@ import io.stave.Stave;
 import io.stave.StaveReader;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.format.manifest.History;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A token resumes exactly where its cursor was, and only in the history that it is from (I14). */
+/** Tests that a token resumes exactly at its cursor's position, and only in the history that issued it (I14). */
 @ExtendWith(QuietLog.class)
 class ResumeTokenTest {
 
@@ -109,7 +109,7 @@ class ResumeTokenTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void tokenFromAfterACopyIsRefusedByThatCopy(boolean clean) {
+    void tokenNewerThanACopyIsRejectedByThatCopy(boolean clean) {
         put("a");
         String shared = tokenAfter(1);
         SimulatedDirectory older = restart(clean);
@@ -121,7 +121,7 @@ class ResumeTokenTest {
         assertThrows(ChangesLostException.class, () -> resume(store, undone));
         assertEquals(List.of("x", "y"), resume(store, shared));
         try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true)) {
-            Inside.periodicSync(store).mark();
+            StoreInternals.periodicSync(store).mark();
             reader.refresh();
             assertThrows(ChangesLostException.class, () -> resume(reader, undone));
             assertEquals(List.of("x", "y"), resume(reader, shared));
@@ -129,7 +129,7 @@ class ResumeTokenTest {
     }
 
     @Test
-    void copyOfARunningStoreRefusesLaterTokensOfTheSameOpening() {
+    void copyOfRunningStoreRejectsLaterTokensOfSameEpoch() {
         put("a");
         String shared = tokenAfter(1);
         SimulatedDirectory older = disk.afterCrash(CrashState.everything());
@@ -142,7 +142,7 @@ class ResumeTokenTest {
     }
 
     @Test
-    void tokenThatDependsOnALostWriteIsRefused() {
+    void tokenThatDependsOnALostWriteIsRejected() {
         put("a");
         tokenAfter(1);
         long unsynced = store.put("b".getBytes(), ALL, WriteOptions.defaults().durability(Durability.OS));
@@ -163,7 +163,7 @@ class ResumeTokenTest {
     }
 
     @Test
-    void openingsWithoutWritesDoNotUseUpTheHistory() {
+    void opensWithoutWritesDoNotExhaustTheHistory() {
         put("a");
         String token = tokenAfter(1);
         for (int i = 0; i <= History.MAX_EPOCHS; i++) {
@@ -174,24 +174,24 @@ class ResumeTokenTest {
 
     /** The delete may be dropped at any time, so the put must not be shown. */
     @Test
-    void followerThatStartsEmptyGetsNoKeyThatWasDeletedBeforeItsBaseline() {
+    void newFollowerSkipsKeysDeletedBeforeItsBaseline() {
         put("deleted", "a");
         store.delete("deleted".getBytes());
-        StoreChanges.Store changes = Inside.changes(store);
+        StoreChanges.Store changes = StoreInternals.changes(store);
         ResumeToken start =
                 new ResumeToken(changes.id(), changes.source().history().idAt(3), 3, 0, 0, 3);
         assertEquals(List.of("a", "-deleted"), resume(store, start.encode()));
     }
 
     @Test
-    void tokenOfAnotherStoreIsRefused() {
+    void tokenOfAnotherStoreIsRejected() {
         String token = tokenAfter(0);
         open(new SimulatedDirectory());
         assertThrows(ChangesLostException.class, () -> resume(store, token));
     }
 
     @Test
-    void alteredTextIsNoToken() {
+    void alteredTokenIsRejected() {
         String token = tokenAfter(0);
         String unusedBits = token.substring(0, token.length() - 1) + (char) (token.charAt(token.length() - 1) + 1);
         assertThrows(IllegalArgumentException.class, () -> resume(store, unusedBits));

@@ -23,13 +23,13 @@ class BackgroundErrorHandlerTest {
     private final IOException second = new IOException("the second");
 
     @Test
-    void isWellToBeginWith() {
+    void startsHealthy() {
         health.check();
         assertFalse(health.failed());
     }
 
     @Test
-    void everyLaterRefusalNamesTheFirstFailure() {
+    void laterRejectionsReportTheFirstFailure() {
         health.fail(first);
         health.fail(second);
         assertTrue(health.failed());
@@ -40,7 +40,7 @@ class BackgroundErrorHandlerTest {
     }
 
     @Test
-    void aSecondFailureIsAlsoReportedByTheFirst() {
+    void secondFailureIsAttachedAsSuppressed() {
         assertSame(first, health.stop(first).getCause());
         StoreFailedException stopped = health.stop(second);
         assertSame(first, stopped.getCause());
@@ -48,7 +48,7 @@ class BackgroundErrorHandlerTest {
     }
 
     @Test
-    void onlyAFailedForceStopsTheStore() {
+    void onlyAFailedFsyncStopsTheStore() {
         assertTrue(Failures.translate("testing", first, health) instanceof StoreIOException);
         assertTrue(
                 Failures.translate("testing", new NoSpaceException("file", null), health)

@@ -21,7 +21,7 @@ class EventDispatcherTest {
     private final AtomicInteger told = new AtomicInteger();
 
     @Test
-    void whatASlowListenerCannotTakeIsDropped() throws InterruptedException {
+    void eventsAreDroppedIfListenerIsTooSlow() throws InterruptedException {
         CountDownLatch inside = new CountDownLatch(1);
         CountDownLatch release = new CountDownLatch(1);
         EventDispatcher events = new EventDispatcher(
@@ -41,18 +41,18 @@ class EventDispatcherTest {
                 false);
         events.room(ROOM);
         inside.await();
-        for (int i = 0; i < EventDispatcher.MOST_WAITING + 500; i++) {
+        for (int i = 0; i < EventDispatcher.MAX_QUEUED_EVENTS + 500; i++) {
             events.room(ROOM);
         }
         release.countDown();
         events.close();
-        assertEquals(1 + EventDispatcher.MOST_WAITING, told.get());
+        assertEquals(1 + EventDispatcher.MAX_QUEUED_EVENTS, told.get());
         events.room(ROOM);
-        assertEquals(1 + EventDispatcher.MOST_WAITING, told.get(), "nothing is told after the close");
+        assertEquals(1 + EventDispatcher.MAX_QUEUED_EVENTS, told.get(), "nothing is told after the close");
     }
 
     @Test
-    void eachDamagedPlaceIsToldOfOnceAndNotEndlesslyMany() {
+    void corruptLocationsAreReportedOnceUpToALimit() {
         EventDispatcher events = new EventDispatcher(
                 Path.of("store"),
                 new StoreListener() {
@@ -63,12 +63,12 @@ class EventDispatcherTest {
                 },
                 true);
         for (int round = 0; round < 2; round++) {
-            for (int i = 0; i < 2 * EventDispatcher.MOST_PLACES; i++) {
+            for (int i = 0; i < 2 * EventDispatcher.MAX_CORRUPT_LOCATIONS; i++) {
                 CorruptionException damage = new CorruptionException("7.seg", i, "this", "that");
                 assertSame(damage, events.corruption(damage));
             }
         }
-        assertEquals(EventDispatcher.MOST_PLACES, told.get());
+        assertEquals(EventDispatcher.MAX_CORRUPT_LOCATIONS, told.get());
         events.close();
     }
 }

@@ -17,7 +17,7 @@ import java.time.ZoneOffset;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** What time it is for values that expire: when the clock jumps, and at the ends of the calendar. */
+/** Tests the clock used for expiry, including clock jumps and extreme timestamps. */
 class ExpiryClockTest {
 
     private static final WriteOptions DEFAULTS = WriteOptions.defaults();
@@ -33,14 +33,14 @@ class ExpiryClockTest {
     }
 
     @Test
-    void bothTimesGoOnTogetherWhileNobodySetsTheClock() {
+    void readAndDropTimesAgreeWithoutClockJumps() {
         pass(7000);
         assertEquals(1_007_000, guarded.now());
         assertEquals(1_007_000, guarded.forDropping());
     }
 
     @Test
-    void aSystemClockThatIsSetAheadHidesButDropsNothing() {
+    void forwardJumpHidesValuesButDropsNothing() {
         wall.advance(365L * 24 * 3600 * 1000);
         assertTrue(guarded.expired(1_000_001));
         assertEquals(1_000_000, guarded.forDropping());
@@ -52,7 +52,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void aSystemClockThatIsSetBackDropsNothingEarlier() {
+    void backwardJumpDropsNothingEarly() {
         pass(1000);
         wall.set(400_000);
         assertEquals(400_000, guarded.now());
@@ -62,7 +62,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void aClockThatWasBroughtIsTakenAtItsWord() {
+    void userSuppliedClockIsTrusted() {
         wall.set(Long.MAX_VALUE);
         assertEquals(Long.MAX_VALUE, brought.forDropping());
         wall.set(5);
@@ -70,7 +70,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void onlyTheClockOfTheSystemIsGuarded() {
+    void onlyTheSystemClockIsGuarded() {
         assertTrue(ExpiryClock.isSystem(InstantSource.system()));
         assertTrue(ExpiryClock.isSystem(Clock.systemUTC()));
         assertTrue(ExpiryClock.isSystem(Clock.systemDefaultZone()));
@@ -82,7 +82,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void aValueExpiresInTheMillisecondOfItsExpiry() {
+    void valueExpiresAtItsExpiryMillisecond() {
         assertFalse(brought.expired(1_000_001));
         assertTrue(brought.expired(1_000_000));
         assertTrue(brought.expired(Long.MIN_VALUE));
@@ -91,7 +91,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void timesToLiveCountFromNowAndAreRoundedUp() {
+    void timeToLiveCountsFromNowAndRoundsUp() {
         assertEquals(RecordFormat.NO_EXPIRY, brought.expiry(DEFAULTS));
         assertEquals(1_000_001, brought.expiry(DEFAULTS.timeToLive(Duration.ofNanos(1))));
         assertEquals(1_000_001, brought.expiry(DEFAULTS.timeToLive(Duration.ofMillis(1))));
@@ -100,7 +100,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void timesToLiveBeyondTheCalendarLastForEver() {
+    void overflowingTimeToLiveLastsForever() {
         for (Duration duration : new Duration[] {
             Duration.ofSeconds(Long.MAX_VALUE, 999_999_999),
             Duration.ofMillis(Long.MAX_VALUE),
@@ -115,7 +115,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void instantsAreRoundedDownAndMovedIntoTheCalendar() {
+    void instantsAreRoundedDownAndClamped() {
         assertEquals(5, ExpiryClock.millis(Instant.ofEpochMilli(5).plusNanos(999_999)));
         assertEquals(-5, ExpiryClock.millis(Instant.ofEpochMilli(-5)));
         assertEquals(Long.MAX_VALUE, ExpiryClock.millis(Instant.MAX));
@@ -125,21 +125,21 @@ class ExpiryClockTest {
 
     /** Zero says in a record that there is no expiry, so it must not come from an instant or a sum. */
     @Test
-    void theFirstMomentOf1970IsAnExpiryLikeAnyOther() {
+    void unixEpochIsAValidExpiry() {
         assertEquals(-1, ExpiryClock.millis(Instant.EPOCH));
         wall.set(-1000);
         assertEquals(-1, brought.expiry(DEFAULTS.timeToLive(Duration.ofSeconds(1))));
     }
 
     @Test
-    void whatIsKeptIsGivenBack() {
+    void storedExpiryConvertsBackToInstant() {
         assertEquals(Instant.ofEpochMilli(77), ExpiryClock.instant(77));
         assertNull(ExpiryClock.instant(RecordFormat.NO_EXPIRY));
         assertEquals(Long.MAX_VALUE, ExpiryClock.millis(ExpiryClock.instant(Long.MAX_VALUE)));
     }
 
     @Test
-    void theLastOfTwoWaysToSetAnExpiryCounts() {
+    void lastOfExpiryAndTimeToLiveWins() {
         WriteOptions instant = DEFAULTS.timeToLive(Duration.ofDays(1)).expiry(Instant.ofEpochMilli(9));
         assertEquals(9, brought.expiry(instant));
         assertEquals(1_000_003, brought.expiry(instant.timeToLive(Duration.ofMillis(3))));

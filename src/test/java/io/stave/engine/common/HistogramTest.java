@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class HistogramTest {
 
     @Property(tries = 1000)
-    void aBucketHoldsItsLastValueAndNotTheNext(@ForAll @LongRange(min = 0, max = Long.MAX_VALUE - 1) long value) {
+    void bucketUpperBoundIsInclusive(@ForAll @LongRange(min = 0, max = Long.MAX_VALUE - 1) long value) {
         int bucket = Buckets.of(value);
         long last = Buckets.last(bucket);
         assertTrue(last >= value && last - value <= value / 8, last + " for " + value);
@@ -35,7 +35,7 @@ class HistogramTest {
     }
 
     @Test
-    void smallValuesAndTheLargestAreExact() {
+    void smallValuesAndMaximumAreExact() {
         Histogram histogram = new Histogram();
         histogram.add(0);
         histogram.add(7);
@@ -46,7 +46,7 @@ class HistogramTest {
     }
 
     @Test
-    void aHundredthOfTheValuesMayExceedThe99thPercentile() {
+    void onePercentOfValuesMayExceedP99() {
         Histogram histogram = new Histogram();
         for (int i = 0; i < 198; i++) {
             histogram.add(1);
@@ -59,7 +59,7 @@ class HistogramTest {
     }
 
     @Test
-    void nothingIsDistributedAsZeros() {
+    void emptyHistogramIsAllZeros() {
         assertEquals(Distribution.NONE, new Histogram().distribution());
     }
 }

@@ -21,7 +21,7 @@ class ParallelTest {
     private static final List<Integer> PARTS = IntStream.range(0, 100).boxed().toList();
 
     @Test
-    void eachPartIsDoneOnceByHoweverManyThreads() throws IOException {
+    void eachPartRunsOnceWithAnyThreadCount() throws IOException {
         for (int threads : new int[] {0, 1, 2, 7, 1000}) {
             Set<Integer> done = ConcurrentHashMap.newKeySet();
             AtomicInteger runs = new AtomicInteger();
@@ -38,7 +38,7 @@ class ParallelTest {
     }
 
     @Test
-    void callingThreadIsOneOfThem() throws IOException {
+    void callingThreadParticipates() throws IOException {
         Set<Thread> threads = ConcurrentHashMap.newKeySet();
         CyclicBarrier all = new CyclicBarrier(3);
         Parallel.forEach("parallel", List.of(1, 2, 3), 3, part -> {
@@ -57,14 +57,14 @@ class ParallelTest {
     }
 
     @Test
-    void oneThreadIsTheCallingOneAndKeepsTheOrder() throws IOException {
+    void singleThreadRunsPartsInOrder() throws IOException {
         StringBuilder order = new StringBuilder();
         Parallel.forEach("parallel", List.of("a", "b", "c"), 1, order::append);
         assertEquals("abc", order.toString());
     }
 
     @Test
-    void nothingIsBegunAfterAFailure() {
+    void noPartStartsAfterAFailure() {
         AtomicInteger runs = new AtomicInteger();
         IOException failure = new IOException("no");
         assertSame(
@@ -80,7 +80,7 @@ class ParallelTest {
     }
 
     @Test
-    void allThatRunAreWaitedForAndWhatFailedFirstIsThrown() {
+    void waitsForRunningPartsAndThrowsFirstFailure() {
         CyclicBarrier all = new CyclicBarrier(3);
         AtomicInteger ended = new AtomicInteger();
         IllegalStateException e = assertThrows(
@@ -100,7 +100,7 @@ class ParallelTest {
 
     /** Nobody may go on as if nothing were running: what runs may be writing where others are about to unmap. */
     @Test
-    void whatStillRunsIsWaitedForWhenThereIsNoMemory() {
+    void waitsForRunningPartsAfterOutOfMemory() {
         Thread caller = Thread.currentThread();
         CyclicBarrier all = new CyclicBarrier(2);
         AtomicInteger ended = new AtomicInteger();
@@ -124,7 +124,7 @@ class ParallelTest {
     }
 
     @Test
-    void anErrorIsThrownAsItIs() {
+    void errorIsRethrownUnwrapped() {
         assertThrows(
                 StackOverflowError.class,
                 () -> Parallel.forEach("parallel", List.of(1, 2), 2, part -> {

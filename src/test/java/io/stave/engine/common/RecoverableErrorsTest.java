@@ -19,7 +19,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A state that begins and ends is logged once when it begins and once when it ends, however much fails meanwhile. */
+/**
+ * Tests that a recoverable error state is logged once when it starts and once when it ends, however many failures occur
+ * in between.
+ */
 class RecoverableErrorsTest {
 
     private static final Logger LOG = Logger.getLogger("io.stave");
@@ -59,7 +62,7 @@ class RecoverableErrorsTest {
     }
 
     @Test
-    void eachStateIsLoggedWhenItBeginsAndWhenItEnds() {
+    void errorStateIsLoggedOnStartAndEnd() {
         for (int i = 0; i < 500; i++) {
             errors.failed(Work.HINTS, cause);
             errors.failed(Work.WRITES, cause);
@@ -76,7 +79,7 @@ class RecoverableErrorsTest {
     }
 
     @Test
-    void whatFailsAndSucceedsByTurnsIsLoggedOnceAMinute() {
+    void flappingErrorIsLoggedOncePerMinute() {
         for (int second = 0; second < 120; second++) {
             errors.failed(Work.WRITES, cause);
             errors.succeeded(Work.WRITES);
@@ -87,7 +90,7 @@ class RecoverableErrorsTest {
 
     /** A probe that keeps all writes away would otherwise never see one succeed. */
     @Test
-    void failureIsThePresentStateOnlyForAWhile() {
+    void failingStateTimesOut() {
         errors.failed(Work.WRITES, cause);
         assertTrue(errors.failing(Work.WRITES));
         clock.sleep(TimeUnit.SECONDS.toNanos(10));

@@ -14,7 +14,7 @@ class StoreLogTest {
 
     /** As the platform's own does when it is to write its first line and there are no file descriptors left. */
     @Test
-    void aLogThatFailsDoesNotStopWhoeverHasSomethingToSay() {
+    void failingLogHandlerDoesNotAffectTheCaller() {
         AtomicInteger told = new AtomicInteger();
         Handler failing = new Handler() {
             @Override

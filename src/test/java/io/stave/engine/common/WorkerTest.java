@@ -26,7 +26,7 @@ class WorkerTest {
 
     private final BackgroundErrorHandler health = new BackgroundErrorHandler();
     private final AtomicInteger duties = new AtomicInteger();
-    private final AtomicLong pause = new AtomicLong(Worker.NOT_BEFORE_WOKEN);
+    private final AtomicLong pause = new AtomicLong(Worker.UNTIL_WOKEN);
     private Worker worker = worker(false);
 
     private Worker worker(boolean inline) {
@@ -46,7 +46,7 @@ class WorkerTest {
     }
 
     @Test
-    void runsTasksInTheirOrderOnOneDaemonThread() throws Exception {
+    void runsTasksInOrderOnOneDaemonThread() throws Exception {
         List<Integer> order = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<Thread> last = new CompletableFuture<>();
         for (int i = 0; i < 1000; i++) {
@@ -62,13 +62,13 @@ class WorkerTest {
     }
 
     @Test
-    void hasNoThreadBeforeItIsNeeded() {
+    void startsItsThreadLazily() {
         assertFalse(Thread.getAllStackTraces().keySet().stream()
                 .anyMatch(thread -> thread.getName().equals("stave-test")));
     }
 
     @Test
-    void noTaskOfManyThreadsIsLost() throws Exception {
+    void losesNoConcurrentlySubmittedTask() throws Exception {
         AtomicInteger ran = new AtomicInteger();
         List<Background<Boolean>> givers = new ArrayList<>();
         for (int t = 0; t < 4; t++) {
@@ -88,7 +88,7 @@ class WorkerTest {
     }
 
     @Test
-    void closingRunsWhatIsLeft() throws Exception {
+    void closeRunsQueuedTasks() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         AtomicInteger ran = new AtomicInteger();
         worker.execute(() -> await(go));
@@ -128,7 +128,7 @@ class WorkerTest {
     }
 
     @Test
-    void anInterruptedCloserWaitsAndKeepsItsFlag() throws Exception {
+    void interruptedCloseWaitsAndKeepsTheFlag() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         AtomicInteger ran = new AtomicInteger();
         worker.execute(() -> await(go));
@@ -146,7 +146,7 @@ class WorkerTest {
 
     /** A callback that was interrupted sets the flag again, as it should; the thread is ours all the same (I13). */
     @Test
-    void survivesATaskThatLeavesTheInterruptFlag() throws Exception {
+    void survivesTaskThatSetsTheInterruptFlag() throws Exception {
         CompletableFuture<Thread> first = new CompletableFuture<>();
         worker.execute(() -> {
             Thread.currentThread().interrupt();
@@ -177,7 +177,7 @@ class WorkerTest {
     }
 
     @Test
-    void aTaskThatFailsStopsTheStoreAndNotTheWorker() throws Exception {
+    void failingTaskStopsTheStoreButNotTheWorker() throws Exception {
         for (Throwable failure : List.of(new IllegalStateException("of a test"), new OutOfMemoryError("of a test"))) {
             worker.execute(() -> sneak(failure));
             CompletableFuture<Boolean> next = new CompletableFuture<>();
@@ -193,7 +193,7 @@ class WorkerTest {
     }
 
     @Test
-    void isAwareOfItsOwnThread() throws Exception {
+    void recognizesItsOwnThread() throws Exception {
         assertFalse(worker.isCurrentThread());
         CompletableFuture<Boolean> own = new CompletableFuture<>();
         worker.execute(() -> own.complete(worker.isCurrentThread()));
@@ -201,7 +201,7 @@ class WorkerTest {
     }
 
     @Test
-    void callsItsDutyWhenWoken() {
+    void runsRecurringTaskWhenWoken() {
         for (int i = 0; i < 200; i++) {
             int before = duties.get();
             worker.wake();
@@ -210,15 +210,15 @@ class WorkerTest {
     }
 
     @Test
-    void callsItsDutyAgainWhenItIsDue() {
+    void runsRecurringTaskAgainWhenDue() {
         pause.set(1);
         worker.wake();
         Background.await(() -> duties.get() > 20);
-        pause.set(Worker.NOT_BEFORE_WOKEN);
+        pause.set(Worker.UNTIL_WOKEN);
     }
 
     @Test
-    void inlineRunsEverythingOnTheCaller() {
+    void inlineWorkerRunsTasksOnTheCaller() {
         Worker inline = worker(true);
         List<Thread> threads = new ArrayList<>();
         inline.execute(() -> threads.add(Thread.currentThread()));

@@ -10,11 +10,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/** What can happen to the files of a store; each draws where and how from the random numbers it is given. */
+/**
+ * The kinds of corruption applied to a store's files. Each picks its location and details from the given random source.
+ */
 enum DamageKind {
     FLIP {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String file = any(store, random);
             if (length(store, file) > 0) {
                 store.flip(file, random.nextInt(length(store, file)) * 8L + random.nextInt(8));
@@ -23,7 +25,7 @@ enum DamageKind {
     },
     BYTES {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String file = any(store, random);
             int from = place(store, file, random);
             int count = 1 + random.nextInt(16);
@@ -32,14 +34,14 @@ enum DamageKind {
     },
     GARBAGE {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String file = any(store, random);
             fill(store, "garbage", file, place(store, file, random), 512, random);
         }
     },
     ZEROS {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String file = any(store, random);
             int from = place(store, file, random);
             int count = random.nextBoolean() ? 512 : 1 << 30;
@@ -48,20 +50,20 @@ enum DamageKind {
     },
     SHORTER {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String file = any(store, random);
             store.length(file, place(store, file, random));
         }
     },
     EMPTY {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             store.length(any(store, random), 0);
         }
     },
     LONGER {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String file = any(store, random);
             store.length(file, length(store, file) + 1 + random.nextInt(600));
             if (random.nextBoolean()) {
@@ -71,19 +73,19 @@ enum DamageKind {
     },
     MISSING {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             store.delete(any(store, random));
         }
     },
     UNREADABLE {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             store.unreadable(any(store, random));
         }
     },
     SWAPPED {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String file = any(store, random);
             String suffix = random.nextInt(4) == 0 ? "" : file.substring(Math.max(0, file.indexOf('.')));
             store.swap(file, one(store.image().files(suffix), random));
@@ -91,7 +93,7 @@ enum DamageKind {
     },
     DUPLICATED {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String file = any(store, random);
             long id = 1 + random.nextInt(80);
             String suffix = file.endsWith(".hint") ? ".hint" : ".seg";
@@ -101,7 +103,7 @@ enum DamageKind {
     },
     A_PIECE_ELSEWHERE {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String from = any(store, random);
             String to = any(store, random);
             byte[] source = bytes(store, from);
@@ -122,7 +124,7 @@ enum DamageKind {
     },
     EARLIER {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             List<Map<String, byte[]>> earlier = store.image().earlier();
             if (!earlier.isEmpty()) {
                 int when = random.nextInt(earlier.size());
@@ -139,22 +141,22 @@ enum DamageKind {
     },
     OF_ANOTHER_STORE {
         @Override
-        void to(Damaged store, SplittableRandom random) {
-            Map<String, byte[]> others = Images.FOREIGN.get().files();
+        void to(DamagedStore store, SplittableRandom random) {
+            Map<String, byte[]> others = StoreImages.FOREIGN.get().files();
             String file = one(List.copyOf(others.keySet()), random);
             store.put("put in " + file + " of another store", file, others.get(file));
         }
     },
     NEWER_FORMAT {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String file = any(store, random);
             store.put("make " + file + " of a newer format", file, newer(bytes(store, file)));
         }
     },
     EXTRA {
         @Override
-        void to(Damaged store, SplittableRandom random) {
+        void to(DamagedStore store, SplittableRandom random) {
             String name = one(EXTRAS, random);
             byte[] bytes = new byte[random.nextInt(300)];
             random.nextBytes(bytes);
@@ -177,10 +179,10 @@ enum DamageKind {
             "0000000000000000.seg",
             "0000000000000001.SEG");
 
-    abstract void to(Damaged store, SplittableRandom random);
+    abstract void to(DamagedStore store, SplittableRandom random);
 
     /** Any file, segments and hints before others. */
-    private static String any(Damaged store, SplittableRandom random) {
+    private static String any(DamagedStore store, SplittableRandom random) {
         return one(List.copyOf(store.image().files().keySet()), random);
     }
 
@@ -188,22 +190,22 @@ enum DamageKind {
         return from.get(random.nextInt(from.size()));
     }
 
-    private static byte[] bytes(Damaged store, String file) {
+    private static byte[] bytes(DamagedStore store, String file) {
         byte[] bytes = store.files().get(file);
         return bytes == null ? new byte[0] : bytes;
     }
 
-    private static int length(Damaged store, String file) {
+    private static int length(DamagedStore store, String file) {
         return Math.min(bytes(store, file).length, store.image().meaningful(file));
     }
 
-    private static int place(Damaged store, String file, SplittableRandom random) {
+    private static int place(DamagedStore store, String file, SplittableRandom random) {
         int length = length(store, file);
         return length == 0 ? 0 : random.nextInt(length);
     }
 
     private static void fill(
-            Damaged store,
+            DamagedStore store,
             String what,
             String file,
             int from,
@@ -230,9 +232,9 @@ enum DamageKind {
     }
 
     /** One, two or three of them, drawn from a seed. */
-    static Damaged drawn(Image image, long seed) {
+    static DamagedStore drawn(StoreImage image, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
-        Damaged store = new Damaged(image);
+        DamagedStore store = new DamagedStore(image);
         List<DamageKind> kinds = new ArrayList<>(List.of(values()));
         for (int left = random.nextInt(8) < 5 ? 1 : 2 + random.nextInt(2); left > 0; left--) {
             one(kinds, random).to(store, random);

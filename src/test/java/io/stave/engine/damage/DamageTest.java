@@ -2,8 +2,8 @@ package io.stave.engine.damage;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Proof;
-import io.stave.engine.damage.Judge.Verdict;
+import io.stave.TestDepth;
+import io.stave.engine.damage.DamageChecker.Verdict;
 import io.stave.engine.support.Silence;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,19 +17,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Whatever is done to the files of a store, it never shows anything wrong, and says what it cannot show (I4).
+ * Tests that a store never returns wrong data and reports what it cannot read, whatever is done to its files (I4).
  *
- * <p>System properties: {@code stave.damage.cases}, how many random ones; {@code stave.damage.seed}, of them;
- * {@code stave.damage.case}, this one only.
+ * <p>System properties: {@code stave.damage.cases}, the number of random cases; {@code stave.damage.seed}, their seed;
+ * {@code stave.damage.case}, a single case to run.
  */
 @Tag("proof")
 class DamageTest {
 
-    private static final long CASES = Long.getLong("stave.damage.cases", Proof.of(300, 10_000, 1_000_000));
+    private static final long CASES = Long.getLong("stave.damage.cases", TestDepth.of(300, 10_000, 1_000_000));
     /** Odd, so that each bit of a byte has its turn. */
-    private static final int BIT_STEP = Proof.of(31, 1, 1);
+    private static final int BIT_STEP = TestDepth.of(31, 1, 1);
 
-    private static final int LENGTH_STEP = Proof.of(5, 1, 1);
+    private static final int LENGTH_STEP = TestDepth.of(5, 1, 1);
 
     private static final long SEED = Long.getLong("stave.damage.seed", 1);
     private static final long ONLY = Long.getLong("stave.damage.case", -1);
@@ -37,24 +37,24 @@ class DamageTest {
     /** So many are counted together. */
     private static final long ROUND = 100_000;
 
-    private static final List<Images> LARGE = List.of(
-            Images.LARGE_CLOSED,
-            Images.LARGE_MERGED,
-            Images.LARGE_CRASHED,
-            Images.SMALL_CLOSED,
-            Images.SMALL_CRASHED,
-            Images.SMALL_BLOBS,
-            Images.LARGE_BLOBS);
+    private static final List<StoreImages> LARGE = List.of(
+            StoreImages.LARGE_CLOSED,
+            StoreImages.LARGE_MERGED,
+            StoreImages.LARGE_CRASHED,
+            StoreImages.SMALL_CLOSED,
+            StoreImages.SMALL_CRASHED,
+            StoreImages.SMALL_BLOBS,
+            StoreImages.LARGE_BLOBS);
 
     /**
-     * One case in so many damages {@link Images#LONG_SEGMENTS}, which takes as long as some dozen others; no factor of
-     * what else is counted off.
+     * One case in so many damages {@link StoreImages#LONG_SEGMENTS}, which takes as long as some dozen others; no
+     * factor of what else is counted off.
      */
     private static final int LONG_SHARE = 49;
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     /**
@@ -63,25 +63,26 @@ class DamageTest {
      */
     @ParameterizedTest
     @EnumSource(names = {"SMALL_CLOSED", "SMALL_CRASHED", "SMALL_BLOBS"})
-    void everyFlippedBitAndEveryLengthOfASmallStore(Images small) {
-        Image image = small.get();
-        List<Damaged> all = new ArrayList<>();
+    void noBitFlipOrTruncationYieldsWrongData(StoreImages small) {
+        StoreImage image = small.get();
+        List<DamagedStore> all = new ArrayList<>();
         for (String file : image.files().keySet()) {
             for (long bit = 0; bit < image.meaningful(file) * 8L; bit += BIT_STEP) {
-                all.add(new Damaged(image).flip(file, bit));
+                all.add(new DamagedStore(image).flip(file, bit));
             }
             for (int length = 0; length < image.meaningful(file); length += LENGTH_STEP) {
-                all.add(new Damaged(image).length(file, length));
+                all.add(new DamagedStore(image).length(file, length));
             }
         }
-        Campaign campaign = run(new Campaign(small.name(), 0, all.size(), number -> all.get((int) number)), 10, 20);
+        DamageCampaign campaign =
+                run(new DamageCampaign(small.name(), 0, all.size(), number -> all.get((int) number)), 10, 20);
         assertTrue(campaign.count(Verdict.REFUSED) > 0 && campaign.count(Verdict.AS_BEFORE) > 0, campaign::toString);
-        Verdict partly = small == Images.SMALL_CRASHED ? Verdict.CUT : Verdict.KEYS_DAMAGED;
+        Verdict partly = small == StoreImages.SMALL_CRASHED ? Verdict.CUT : Verdict.KEYS_DAMAGED;
         assertTrue(campaign.count(partly) > 0, campaign::toString);
     }
 
     @Test
-    void anythingThatIsDrawnFromASeed() {
+    void randomCorruptionNeverYieldsWrongData() {
         long first = ONLY < 0 ? 0 : ONLY;
         long count = ONLY < 0 ? CASES : 1;
         String what = "-Dstave.damage.seed=" + SEED;
@@ -89,15 +90,16 @@ class DamageTest {
             System.out.println("Damage, " + what + ", case " + ONLY + ": " + drawn(ONLY));
         }
         for (long from = first; from < first + count; from += ROUND) {
-            Campaign campaign = new Campaign(what, from, Math.min(first + count, from + ROUND), DamageTest::drawn);
+            DamageCampaign campaign =
+                    new DamageCampaign(what, from, Math.min(first + count, from + ROUND), DamageTest::drawn);
             run(campaign, ONLY < 0 ? 8 : 1, ONLY < 0 ? 16 : 1);
         }
     }
 
-    /** Else what is asked of {@link Images#LONG_SEGMENTS} would not be there. */
+    /** Else what is asked of {@link StoreImages#LONG_SEGMENTS} would not be there. */
     @Test
-    void longSegmentsAreLong() {
-        Image image = Images.LONG_SEGMENTS.get();
+    void longSegmentsImageIsLargeEnough() {
+        StoreImage image = StoreImages.LONG_SEGMENTS.get();
         Map<String, byte[]> files = image.files();
         assertTrue(image.contents().size() > 4000, () -> image.contents().size() + " keys");
         assertTrue(lengths(files, ".seg").filter(length -> length > 200_000).count() > 3, () -> "" + files.keySet());
@@ -121,14 +123,14 @@ class DamageTest {
                 .mapToInt(file -> file.getValue().length);
     }
 
-    private static Damaged drawn(long number) {
+    private static DamagedStore drawn(long number) {
         boolean longSegments = number % LONG_SHARE == 0;
-        Images images = longSegments ? Images.LONG_SEGMENTS : LARGE.get((int) (number % LARGE.size()));
-        Image image = images.get();
+        StoreImages images = longSegments ? StoreImages.LONG_SEGMENTS : LARGE.get((int) (number % LARGE.size()));
+        StoreImage image = images.get();
         return DamageKind.drawn(image, SEED * 1_000_003 * 1_000_003 + number);
     }
 
-    private static Campaign run(Campaign campaign, int readEvery, int goOnEvery) {
+    private static DamageCampaign run(DamageCampaign campaign, int readEvery, int goOnEvery) {
         long started = System.nanoTime();
         campaign.run(readEvery, goOnEvery);
         System.out.println(

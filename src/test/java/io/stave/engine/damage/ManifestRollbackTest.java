@@ -7,7 +7,7 @@ import io.stave.CorruptionException;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.Engine;
-import io.stave.engine.damage.Judge.Verdict;
+import io.stave.engine.damage.DamageChecker.Verdict;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.support.Silence;
 import java.util.Objects;
@@ -15,24 +15,24 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * An older MANIFEST beside newer files. It is sound, and lists what it lists: seen through is what cannot go together
- * with the files, and the rest is a state that the store was in. There is never a mixture.
+ * Tests a valid but stale MANIFEST next to newer files. If it contradicts the files, the open fails; otherwise the
+ * store shows one of its past states, never a mixture.
  */
 class ManifestRollbackTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
-    private static Damaged rolledBack(Image image, int when) {
+    private static DamagedStore rolledBack(StoreImage image, int when) {
         byte[] older = image.earlier().get(when).get("MANIFEST");
-        return new Damaged(image).rollBack("MANIFEST of time " + when, Objects.requireNonNull(older));
+        return new DamagedStore(image).rollBack("MANIFEST of time " + when, Objects.requireNonNull(older));
     }
 
-    private static CorruptionException refusal(Damaged store) {
-        assertEquals(Verdict.REFUSED, new Judge(store).write(true));
-        try (Stave open = Engine.open(store.disk(), Story.OPTIONS, true)) {
+    private static CorruptionException refusal(DamagedStore store) {
+        assertEquals(Verdict.REFUSED, new DamageChecker(store).write(true));
+        try (Stave open = Engine.open(store.disk(), StoreImageBuilder.OPTIONS, true)) {
             throw new AssertionError("it was opened: " + open.recoveryReport());
         } catch (StaveException e) {
             return assertInstanceOf(CorruptionException.class, e);
@@ -41,8 +41,8 @@ class ManifestRollbackTest {
 
     /** Each close gives reserved ids back, so what was created later lies above what the older one knows. */
     @Test
-    void ofAnEarlierCleanCloseIsRefused() {
-        Image image = new Story()
+    void manifestOfEarlierCleanCloseIsRejected() {
+        StoreImage image = new StoreImageBuilder()
                 .open()
                 .put(0, 9)
                 .close()
@@ -58,15 +58,21 @@ class ManifestRollbackTest {
     }
 
     @Test
-    void ofANewStoreIsRefused() {
-        Image image =
-                new Story().open().close().remember().open().put(0, 9).close().end("a new store");
+    void manifestOfTheNewStoreIsRejected() {
+        StoreImage image = new StoreImageBuilder()
+                .open()
+                .close()
+                .remember()
+                .open()
+                .put(0, 9)
+                .close()
+                .end("a new store");
         assertEquals("MANIFEST", refusal(rolledBack(image, 0)).file());
     }
 
     @Test
-    void ofBeforeAMergeIsRefused() {
-        Image image = new Story()
+    void manifestFromBeforeAMergeIsRejected() {
+        StoreImage image = new StoreImageBuilder()
                 .open()
                 .put(0, 9)
                 .put(0, 10)
@@ -85,8 +91,8 @@ class ManifestRollbackTest {
 
     /** What cannot be told: nothing in the files says that they were listed once. It is a state of before, whole. */
     @Test
-    void ofTheSameSessionIsAStateOfBefore() {
-        Image image = new Story()
+    void manifestOfSameSessionYieldsAnEarlierState() {
+        StoreImage image = new StoreImageBuilder()
                 .open()
                 .put(0, 2000)
                 .remember()
@@ -95,13 +101,13 @@ class ManifestRollbackTest {
                 .put(3, 2000)
                 .close()
                 .end("one session");
-        assertEquals(Verdict.CUT, new Judge(rolledBack(image, 0)).write(false));
+        assertEquals(Verdict.CUT, new DamageChecker(rolledBack(image, 0)).write(false));
     }
 
     /** Sequences above the ceiling cannot be, whatever was given out. */
     @Test
-    void thatKnowsFewerVersionsThanTheLogHoldsIsRefused() {
-        Image image = new Story()
+    void manifestWithCeilingBelowTheLogIsRejected() {
+        StoreImage image = new StoreImageBuilder()
                 .open()
                 .put(0, 9)
                 .remember()

@@ -11,7 +11,7 @@ import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.engine.Engine;
-import io.stave.engine.damage.Judge.Verdict;
+import io.stave.engine.damage.DamageChecker.Verdict;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Silence;
@@ -20,36 +20,34 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/**
- * Sound files in the wrong place: of another id, of another store, of a newer release; and files that nobody asked for
- * (I4).
- */
+/** Tests valid files in the wrong place (wrong id, another store, a newer release) and unexpected files (I4). */
 class MisplacedFilesTest {
 
     private static final String FIRST = SegmentNames.segment(1);
     private static final String SECOND = SegmentNames.segment(2);
 
-    private final Image image = Images.SMALL_CLOSED.get();
-    private final Image other = Images.FOREIGN.get();
+    private final StoreImage image = StoreImages.SMALL_CLOSED.get();
+    private final StoreImage other = StoreImages.FOREIGN.get();
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     private static String hint(String segment) {
         return segment.replace(".seg", ".hint");
     }
 
-    private Damaged store() {
-        return new Damaged(image);
+    private DamagedStore store() {
+        return new DamagedStore(image);
     }
 
     /** What the open for writing is refused with, or null; both opens are judged. */
-    private static @Nullable StaveException refusal(Damaged store) {
-        Verdict read = new Judge(store).read();
-        Verdict written = new Judge(store).write(true);
-        try (Stave open = Engine.open(new Judge(store).guarded(store.disk()), Story.OPTIONS, true)) {
+    private static @Nullable StaveException refusal(DamagedStore store) {
+        Verdict read = new DamageChecker(store).read();
+        Verdict written = new DamageChecker(store).write(true);
+        try (Stave open =
+                Engine.open(new DamageChecker(store).guarded(store.disk()), StoreImageBuilder.OPTIONS, true)) {
             assertEquals(Verdict.AS_BEFORE, read);
             assertEquals(Verdict.AS_BEFORE, written);
             return null;
@@ -59,7 +57,7 @@ class MisplacedFilesTest {
         }
     }
 
-    private static void assertCorrupt(String file, String expected, String actual, Damaged store) {
+    private static void assertCorrupt(String file, String expected, String actual, DamagedStore store) {
         CorruptionException e = assertInstanceOf(CorruptionException.class, refusal(store));
         assertEquals(file, e.file());
         assertEquals(expected, e.expected());
@@ -67,15 +65,15 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void swappedSegmentsAreRefused() {
+    void swappedSegmentsAreRejected() {
         assertCorrupt(FIRST, "file id 1", "2, a file that was renamed", store().swap(FIRST, SECOND));
     }
 
     @Test
     void swappedHintsAreNotUsed() {
-        Damaged store = store().swap(hint(FIRST), hint(SECOND));
+        DamagedStore store = store().swap(hint(FIRST), hint(SECOND));
         assertEquals(null, refusal(store));
-        try (Stave open = Engine.open(store.disk(), Story.OPTIONS, true)) {
+        try (Stave open = Engine.open(store.disk(), StoreImageBuilder.OPTIONS, true)) {
             RecoveryReport report = open.recoveryReport();
             assertEquals(2, report.hintsRejected().size(), report::toString);
             assertEquals(2, report.segmentsScanned(), report::toString);
@@ -89,8 +87,8 @@ class MisplacedFilesTest {
 
     /** As from a copy of the store that was taken while it was open, and was recovered. */
     @Test
-    void hintOfTheSameSegmentWhenItWasShorterIsNotUsed() throws IOException {
-        Image longer = new Story()
+    void hintOfShorterVersionOfSegmentIsNotUsed() throws IOException {
+        StoreImage longer = new StoreImageBuilder()
                 .open()
                 .put(0, 9)
                 .put(1, 9)
@@ -102,19 +100,19 @@ class MisplacedFilesTest {
                 .end("went on");
         SimulatedDirectory copy = new SimulatedDirectory();
         longer.earlier().get(0).forEach(copy::damage);
-        Engine.open(copy, Story.OPTIONS, true).close();
-        assertEquals(null, refusal(new Damaged(longer).put("older hint", hint(FIRST), copy.content(hint(FIRST)))));
+        Engine.open(copy, StoreImageBuilder.OPTIONS, true).close();
+        assertEquals(null, refusal(new DamagedStore(longer).put("older hint", hint(FIRST), copy.content(hint(FIRST)))));
     }
 
     @Test
-    void segmentInThePlaceOfAHintIsNotUsed() {
+    void segmentInPlaceOfHintIsNotUsed() {
         assertEquals(null, refusal(store().put("segment for a hint", hint(FIRST), image.file(FIRST))));
         assertCorrupt(
                 FIRST, "magic STAVESEG", "STAVEHNT", store().put("hint for a segment", FIRST, image.file(hint(FIRST))));
     }
 
     @Test
-    void segmentOfAnotherStoreIsRefused() {
+    void segmentOfAnotherStoreIsRejected() {
         assertCorrupt(
                 FIRST,
                 "store id " + image.storeId(),
@@ -123,7 +121,7 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void missingAndEmptySegmentsAreRefused() {
+    void missingAndEmptySegmentsAreRejected() {
         int length = image.file(FIRST).length;
         assertCorrupt(FIRST, "a sealed segment of " + length + " bytes", "no file", store().delete(FIRST));
         assertCorrupt(FIRST, "a header of 64 bytes", "0 bytes", store().length(FIRST, 0));
@@ -131,7 +129,7 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void missingManifestIsRefusedWhileThereIsData() {
+    void missingManifestIsRejectedIfDataExists() {
         assertCorrupt(
                 "MANIFEST",
                 "a manifest, for the directory holds " + hint(FIRST),
@@ -141,7 +139,7 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void newerFormatIsRefusedByNameAndOfAHintNotUsed() {
+    void newerFormatIsRejectedButNewerHintIsIgnored() {
         for (String file : new String[] {FIRST, "MANIFEST"}) {
             FormatVersionException e = assertInstanceOf(
                     FormatVersionException.class,
@@ -153,7 +151,7 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void unreadableFileIsAnErrorThatNamesItAndAHintIsNone() {
+    void unreadableFileIsAnErrorUnlessItIsAHint() {
         for (String file : new String[] {FIRST, "MANIFEST"}) {
             StoreIOException e = assertInstanceOf(StoreIOException.class, refusal(store().unreadable(file)));
             assertEquals(true, e.getMessage().contains(file), e::getMessage);
@@ -165,7 +163,7 @@ class MisplacedFilesTest {
 
     /** A copy under another name proves nothing; it is cleared away like anything that a crash may have left. */
     @Test
-    void copyUnderAnotherIdIsClearedAway() {
+    void unlistedCopyUnderAnotherIdIsDeleted() {
         assertEquals(null, refusal(store().put("copy", SegmentNames.segment(3), image.file(FIRST))));
         assertEquals(null, refusal(store().put("copy", hint(SegmentNames.segment(3)), image.file(hint(FIRST)))));
         assertEquals(null, refusal(store().put("garbage", SegmentNames.segment(-1), new byte[500])));
@@ -173,7 +171,7 @@ class MisplacedFilesTest {
 
     /** No crash puts it there, so it is not the store's to delete; and something must be wrong. */
     @Test
-    void unlistedSegmentOfAnotherStoreIsRefusedAndStays() {
+    void unlistedForeignSegmentFailsOpenAndIsKept() {
         assertCorrupt(
                 SegmentNames.segment(7),
                 "store id " + image.storeId(),
@@ -182,7 +180,7 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void unlistedSegmentOfANewerFormatIsRefusedAndStays() {
+    void unlistedNewerFormatSegmentFailsOpenAndIsKept() {
         String name = SegmentNames.segment(7);
         FormatVersionException e = assertInstanceOf(
                 FormatVersionException.class, refusal(store().put("newer", name, DamageKind.newer(image.file(FIRST)))));
@@ -191,19 +189,20 @@ class MisplacedFilesTest {
 
     /** The store would start empty, and clear away all data as if a crash had left it. */
     @Test
-    void manifestOfAnotherStoreThatIsEmptyIsRefused() {
-        Image empty = new Story().open().close().end("empty");
+    void manifestOfAnotherEmptyStoreIsRejected() {
+        StoreImage empty = new StoreImageBuilder().open().close().end("empty");
         CorruptionException e = assertInstanceOf(
                 CorruptionException.class, refusal(store().put("foreign", "MANIFEST", empty.file("MANIFEST"))));
         assertEquals(FIRST, e.file());
     }
 
     @Test
-    void foreignFilesAreLeftAlone() throws IOException {
-        Damaged store = store().put("foreign", "notes.txt", new byte[] {1}).put("foreign", "1.seg", new byte[] {2});
+    void unrelatedFilesAreNotTouched() throws IOException {
+        DamagedStore store =
+                store().put("foreign", "notes.txt", new byte[] {1}).put("foreign", "1.seg", new byte[] {2});
         assertEquals(null, refusal(store));
         SimulatedDirectory disk = store.disk();
-        Engine.open(disk, Story.OPTIONS, true).close();
+        Engine.open(disk, StoreImageBuilder.OPTIONS, true).close();
         assertNotNull(disk.content("notes.txt"));
         assertNotNull(disk.content("1.seg"));
     }

@@ -9,7 +9,7 @@ import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreIOException;
 import io.stave.StoreLockedException;
-import io.stave.engine.damage.Judge.Verdict;
+import io.stave.engine.damage.DamageChecker.Verdict;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.support.Silence;
 import java.io.IOException;
@@ -28,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What only a real file system has: directories and links in the place of files, bytes changed and cut off under
- * mappings.
+ * Tests corruption that needs a real file system: directories and symlinks in place of files, and files modified or
+ * truncated while mapped.
  */
 class RealDamageTest {
 
@@ -40,36 +40,36 @@ class RealDamageTest {
     @TempDir
     private Path temporary;
 
-    private final Image image = Images.SMALL_CLOSED.get();
+    private final StoreImage image = StoreImages.SMALL_CLOSED.get();
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     private Path store() throws IOException {
         Path path = temporary.resolve("store");
-        new Damaged(image).saveTo(path);
+        new DamagedStore(image).saveTo(path);
         return path;
     }
 
     private void assertWhole(Path path) {
-        try (Stave store = Stave.open(path, Story.OPTIONS)) {
-            assertEquals(image.contents(), Sight.of(store, image.keys()).held());
+        try (Stave store = Stave.open(path, StoreImageBuilder.OPTIONS)) {
+            assertEquals(image.contents(), ObservedState.of(store, image.keys()).held());
         }
     }
 
     /** The same cases as on the simulated directory, a few of them. */
     @Test
-    void drawnDamageOnTheRealFileSystem() throws IOException {
+    void randomCorruptionNeverYieldsWrongData() throws IOException {
         EnumSet<Verdict> seen = EnumSet.noneOf(Verdict.class);
         for (long number = 0; number < CASES; number++) {
-            Damaged damaged = DamageKind.drawn(Images.values()[(int) (number % 6)].get(), number);
+            DamagedStore damaged = DamageKind.drawn(StoreImages.values()[(int) (number % 6)].get(), number);
             if (damaged.unreadable().isEmpty()) { // root reads everything
                 Path path = temporary.resolve("case " + number);
                 damaged.saveTo(path);
                 try {
-                    seen.add(new Judge(damaged).real(path));
+                    seen.add(new DamageChecker(damaged).real(path));
                 } catch (AssertionError e) {
                     throw new AssertionError("case " + number + ", " + damaged, e);
                 }
@@ -86,11 +86,12 @@ class RealDamageTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"MANIFEST", "0000000000000001.seg", "LOCK", "OWNER", "MANIFEST.tmp"})
-    void directoryInThePlaceOfAFileIsAnErrorThatNamesIt(String file) throws IOException {
+    void directoryInPlaceOfFileIsReportedByName(String file) throws IOException {
         Path path = store();
         becomeDirectory(path.resolve(file));
         for (int again = 0; again < 2; again++) {
-            StoreIOException e = assertThrows(StoreIOException.class, () -> Stave.open(path, Story.OPTIONS));
+            StoreIOException e =
+                    assertThrows(StoreIOException.class, () -> Stave.open(path, StoreImageBuilder.OPTIONS));
             assertTrue(String.valueOf(e.getMessage()).contains(file), e::toString);
         }
         Files.delete(path.resolve(file).resolve("not empty"));
@@ -115,23 +116,24 @@ class RealDamageTest {
                 "memory-1.tmp",
                 "quarantine"
             })
-    void directoryInThePlaceOfAdviceDoesNoHarm(String file) throws IOException {
+    void directoryInPlaceOfOptionalFileIsHarmless(String file) throws IOException {
         Path path = store();
         becomeDirectory(path.resolve(file));
         assertWhole(path);
         assertWhole(path);
-        try (var readOnly = Stave.openReadOnly(path, Story.OPTIONS)) {
-            assertEquals(image.contents(), Sight.of(readOnly, image.keys()).held());
+        try (var readOnly = Stave.openReadOnly(path, StoreImageBuilder.OPTIONS)) {
+            assertEquals(
+                    image.contents(), ObservedState.of(readOnly, image.keys()).held());
         }
-        try (Stave store = Stave.open(path, Story.OPTIONS)) {
-            store.put(Story.key(0), new byte[9]);
+        try (Stave store = Stave.open(path, StoreImageBuilder.OPTIONS)) {
+            store.put(StoreImageBuilder.key(0), new byte[9]);
             store.merge();
         }
         assertTrue(Files.exists(path.resolve(file).resolve("not empty")));
     }
 
     @Test
-    void linksToTheFilesAreFollowed() throws IOException {
+    void symlinksToFilesAreFollowed() throws IOException {
         Path path = store();
         Path elsewhere = Files.createDirectory(temporary.resolve("elsewhere"));
         for (String file : List.of(FIRST, HINT, "MANIFEST", "OWNER", "LOCK", "STATS")) {
@@ -139,24 +141,25 @@ class RealDamageTest {
             Files.createSymbolicLink(path.resolve(file), elsewhere.resolve(file));
         }
         Path link = Files.createSymbolicLink(temporary.resolve("link"), path);
-        try (Stave store = Stave.open(link, Story.OPTIONS)) {
-            assertEquals(image.contents(), Sight.of(store, image.keys()).held());
-            assertThrows(StoreLockedException.class, () -> Stave.open(path, Story.OPTIONS));
+        try (Stave store = Stave.open(link, StoreImageBuilder.OPTIONS)) {
+            assertEquals(image.contents(), ObservedState.of(store, image.keys()).held());
+            assertThrows(StoreLockedException.class, () -> Stave.open(path, StoreImageBuilder.OPTIONS));
         }
         assertWhole(path);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"nowhere", "itself"})
-    void linksThatLeadNowhere(String where) throws IOException {
+    void danglingSymlinksAreHandled(String where) throws IOException {
         for (String file : List.of(FIRST, HINT, "MANIFEST", "OWNER", "STATS", "RESERVE", "000000000000000f.seg")) {
             Path path = temporary.resolve("store with " + file);
-            new Damaged(image).saveTo(path);
+            new DamagedStore(image).saveTo(path);
             Path link = path.resolve(file);
             Files.deleteIfExists(link);
             Files.createSymbolicLink(link, path.resolve(where.equals("itself") ? file : "nowhere"));
             if (file.equals(FIRST) || file.equals("MANIFEST")) {
-                StaveException e = assertThrows(StaveException.class, () -> Stave.open(path, Story.OPTIONS));
+                StaveException e =
+                        assertThrows(StaveException.class, () -> Stave.open(path, StoreImageBuilder.OPTIONS));
                 assertTrue(String.valueOf(e.getMessage()).contains(file), e::toString);
                 Files.delete(link);
                 Files.write(link, image.file(file));
@@ -166,35 +169,36 @@ class RealDamageTest {
     }
 
     @Test
-    void linkToASegmentOfAnotherStoreIsRefused() throws IOException {
+    void symlinkToSegmentOfAnotherStoreIsRejected() throws IOException {
         Path path = store();
         Path other = temporary.resolve("other");
-        new Damaged(Images.FOREIGN.get()).saveTo(other);
+        new DamagedStore(StoreImages.FOREIGN.get()).saveTo(other);
         Files.delete(path.resolve(FIRST));
         Files.createSymbolicLink(path.resolve(FIRST), other.resolve(FIRST));
-        CorruptionException e = assertThrows(CorruptionException.class, () -> Stave.open(path, Story.OPTIONS));
+        CorruptionException e =
+                assertThrows(CorruptionException.class, () -> Stave.open(path, StoreImageBuilder.OPTIONS));
         assertEquals(FIRST, e.file());
     }
 
     /** The mapping shows what the file holds: so does the page cache of a disk that goes bad. */
     @Test
-    void bitsThatFlipUnderAMappingAreNoticed() throws IOException {
+    void bitFlipsInMappedFileAreDetected() throws IOException {
         Path path = store();
         int found = 0;
-        try (Stave store = Stave.open(path, Story.OPTIONS);
+        try (Stave store = Stave.open(path, StoreImageBuilder.OPTIONS);
                 FileChannel file =
                         FileChannel.open(path.resolve(FIRST), StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             byte[] sound = image.file(FIRST);
             for (int at = 0; at < sound.length; at++) {
                 file.write(ByteBuffer.wrap(new byte[] {(byte) ~sound[at]}), at);
-                Sight sight = Sight.of(store, image.keys());
+                ObservedState sight = ObservedState.of(store, image.keys());
                 assertTrue(sight.isOf(image.contents()) && sight.damaged().size() <= 1, sight::toString);
                 found += sight.damaged().size();
                 file.write(ByteBuffer.wrap(sound, at, 1), at);
             }
-            assertEquals(image.contents(), Sight.of(store, image.keys()).held());
+            assertEquals(image.contents(), ObservedState.of(store, image.keys()).held());
         }
-        assertEquals(20 + Story.key(3).length, found); // key 3 is the only one that lives there
+        assertEquals(20 + StoreImageBuilder.key(3).length, found); // key 3 is the only one that lives there
     }
 
     /**
@@ -202,7 +206,7 @@ class RealDamageTest {
      * ours, and nothing must die.
      */
     @Test
-    void fileThatIsCutOffUnderAMappingDoesNotKillTheProcess() throws Exception {
+    void truncationOfMappedFileDoesNotCrashTheJvm() throws Exception {
         Path path = temporary.resolve("cut");
         Path log = temporary.resolve("log");
         Process child = new ProcessBuilder(
@@ -210,7 +214,7 @@ class RealDamageTest {
                         "-Xint",
                         "-cp",
                         System.getProperty("java.class.path"),
-                        CutUnderMapping.class.getName(),
+                        TruncateWhileMapped.class.getName(),
                         path.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())

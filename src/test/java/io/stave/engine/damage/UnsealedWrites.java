@@ -15,14 +15,14 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Where in the unsealed segments of a store its writes lie, and what vouches for them; found without the scanner of the
- * store.
+ * The locations of the writes in a store's unsealed segments, and the evidence that they were synced. Computed
+ * independently of the store's own scanner.
  *
- * @param extents of the writes, oldest first
- * @param proofs what says that something was forced
- * @param sealed the state that the sealed segments alone make up
+ * @param extents the writes, oldest first
+ * @param proofs the evidence that data was synced
+ * @param sealed the state formed by the sealed segments alone
  */
-record UnsealedWrites(List<Extent> extents, List<Proof> proofs, int sealed) {
+record UnsealedWrites(List<Extent> extents, List<SyncEvidence> proofs, int sealed) {
 
     /** The bytes of the write that led to a state. */
     record Extent(String file, int from, int to, int state) {}
@@ -31,12 +31,12 @@ record UnsealedWrites(List<Extent> extents, List<Proof> proofs, int sealed) {
      * Says that {@code state} was forced, as long as the bytes from {@code at} to {@code end} of the file are as they
      * were.
      */
-    record Proof(String file, int at, int end, int state) {}
+    record SyncEvidence(String file, int at, int end, int state) {}
 
     static UnsealedWrites of(
             Map<String, byte[]> files, Manifest manifest, TreeMap<Long, Integer> stateOf, int lastState) {
         List<Extent> extents = new ArrayList<>();
-        List<Proof> proofs = new ArrayList<>();
+        List<SyncEvidence> proofs = new ArrayList<>();
         for (ListedSegment segment : manifest.segments()) {
             if (!segment.isSealed()) {
                 String file = SegmentNames.segment(segment.id());
@@ -44,7 +44,7 @@ record UnsealedWrites(List<Extent> extents, List<Proof> proofs, int sealed) {
                 walk(file, bytes, stateOf, extents, proofs);
                 if (segment.length() > 0) {
                     int whole = Objects.requireNonNull(files.get("MANIFEST")).length;
-                    proofs.add(new Proof("MANIFEST", 0, whole, forced(file, segment.length(), extents)));
+                    proofs.add(new SyncEvidence("MANIFEST", 0, whole, forced(file, segment.length(), extents)));
                 }
             }
         }
@@ -53,7 +53,11 @@ record UnsealedWrites(List<Extent> extents, List<Proof> proofs, int sealed) {
     }
 
     private static void walk(
-            String file, byte[] bytes, TreeMap<Long, Integer> stateOf, List<Extent> extents, List<Proof> proofs) {
+            String file,
+            byte[] bytes,
+            TreeMap<Long, Integer> stateOf,
+            List<Extent> extents,
+            List<SyncEvidence> proofs) {
         ByteBuffer buffer = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         int at = SegmentHeader.LENGTH;
         while (at + RecordFormat.HEADER_LENGTH <= bytes.length && RecordFormat.kind(buffer, at) != 0) {
@@ -63,7 +67,7 @@ record UnsealedWrites(List<Extent> extents, List<Proof> proofs, int sealed) {
                     + RecordFormat.length(
                             RecordFormat.keyLength(buffer, at), RecordFormat.valueLength(buffer, at), expires);
             if (RecordFormat.kind(buffer, at) == RecordFormat.SYNC_MARKER) {
-                proofs.add(new Proof(file, at, end, forced(file, sequence, extents)));
+                proofs.add(new SyncEvidence(file, at, end, forced(file, sequence, extents)));
             } else if (RecordFormat.kind(buffer, at) != RecordFormat.LINK) {
                 int state = stateOf.ceilingEntry(sequence).getValue();
                 int last = extents.size() - 1;
@@ -89,9 +93,9 @@ record UnsealedWrites(List<Extent> extents, List<Proof> proofs, int sealed) {
     }
 
     /** The state that something in the damaged files still vouches for: nothing older may be shown. */
-    int vouchedFor(Image image, Map<String, byte[]> damaged) {
+    int vouchedFor(StoreImage image, Map<String, byte[]> damaged) {
         int state = sealed;
-        for (Proof proof : proofs) {
+        for (SyncEvidence proof : proofs) {
             byte[] now = damaged.get(proof.file);
             byte[] before = image.file(proof.file);
             if (now != null

@@ -1,16 +1,17 @@
 /**
- * Stores that were damaged on the disk, in every way and at random: nothing shown is ever wrong, and whatever cannot be
- * shown is named.
+ * Corruption tests, both exhaustive and random. A corrupted store must never return wrong data, and must report
+ * whatever it cannot read.
  *
  * <pre>
- *   Story --tells--> Image: files, every state the store went through, where the writes of its unsealed segments lie
+ *   StoreImageBuilder --&gt; StoreImage: files, every past state, locations of the unsealed writes
  *                      |
- *       DamageKind, Damage: what is done to a copy of the files --> Damaged
+ *       DamageKind: corrupts a copy of the files --&gt; DamagedStore
  *                      |
  *                      v
- *   Judge: opens it for reading and for writing, reads, walks, merges, opens again --> Sight, compared with what the Image allows
+ *   DamageChecker: opens (read-only and writable), reads, scans, merges, reopens
+ *                  --&gt; ObservedState, compared with what the StoreImage allows
  *                      ^
- *   Campaign: every flipped bit and every length of small images; drawn from a seed on large ones
+ *   DamageCampaign: every bit flip and truncation of small images; random cases on large ones
  * </pre>
  */
 @NullMarked

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What puts leave, what of that deletes may use, and what merges (I8). */
+/** Tests the disk space that puts must leave free, and how much of it deletes and merges may use (I8). */
 @ExtendWith(QuietLog.class)
 class DiskSpaceTest {
 
@@ -85,14 +85,14 @@ class DiskSpaceTest {
     }
 
     @Test
-    void admitsWhatLeavesTheReserve() throws IOException {
+    void admitsWriteThatLeavesTheReserveIntact() throws IOException {
         directory.usable(KEPT + 1000);
         space.admit(1000, 0, false);
         assertEquals(0, refusals.get());
     }
 
     @Test
-    void refusesWhatWouldTouchTheReserve() {
+    void rejectsWriteThatWouldUseTheReserve() {
         directory.usable(KEPT + 1000);
         StoreFullException full = assertThrows(StoreFullException.class, () -> space.admit(1001, 0, false));
         assertTrue(full.getMessage().contains("1001") && full.getMessage().contains("1000"), full.getMessage());
@@ -100,14 +100,14 @@ class DiskSpaceTest {
     }
 
     @Test
-    void aRecordIsAdmittedTogetherWithItsPartOfTheHint() throws IOException {
+    void admissionIncludesTheHintEntry() throws IOException {
         directory.usable(KEPT + 1000);
         assertThrows(StoreFullException.class, () -> space.admit(980, 21, false));
         space.admit(980, 20, false);
     }
 
     @Test
-    void hintsThatAreStillToBeWrittenAreKeptRoomFor() throws IOException {
+    void spaceIsReservedForPendingHints() throws IOException {
         Segment active = Segment.synced(LogFile.STORE, 1, directory.allocate(1), 5000, 1, 9);
         active.addHintBytes(700);
         space = space(SEGMENT, active);
@@ -117,7 +117,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void deletesMayUseWhatIsKeptForThem() throws IOException {
+    void deletesMayUseTheirReserve() throws IOException {
         directory.usable(KEPT);
         assertThrows(StoreFullException.class, () -> space.admit(1, 0, false));
         space.admit(DELETES + MARGIN - 100, 100, true);
@@ -128,7 +128,7 @@ class DiskSpaceTest {
 
     /** A merge that runs has taken its part of the reserve already. */
     @Test
-    void whatAMergeIsWritingIsNotKeptAgain() throws IOException {
+    void writtenMergeOutputIsNotReservedTwice() throws IOException {
         space.round().begin(List.of(sealed(80_000, 60_000)));
         space.makeRoomForCopies(60_000);
         space.round().copied(60_000);
@@ -140,7 +140,7 @@ class DiskSpaceTest {
 
     /** Else both would have the same room: what was counted as written, and is free until it is. */
     @Test
-    void whatAMergeIsAboutToWriteIsLeftAlone() throws IOException {
+    void spaceForPlannedMergeOutputIsProtected() throws IOException {
         space.round().begin(List.of(sealed(80_000, 60_000)));
         space.makeRoomForCopies(60_000);
         directory.usable(MERGE + 100);
@@ -157,13 +157,13 @@ class DiskSpaceTest {
 
     /** Else it would be there twice for a moment: as what comes back, and as free. */
     @Test
-    void whatARoundGivesBackIsKeptAtOnce() throws IOException {
+    void spaceFreedByMergeIsReservedImmediately() throws IOException {
         Segment input = sealed(50_000, 40_000);
         space.round().begin(List.of(input));
         space.makeRoomForCopies(40_000);
         space.round().copied(40_000);
         directory.usable(MERGE - 40_000);
-        space.round().giveBack(input, () -> directory.usable(MERGE + 10_000));
+        space.round().deleteInput(input, () -> directory.usable(MERGE + 10_000));
         assertThrows(StoreFullException.class, () -> space.admit(10_001, 0, true));
         space.admit(10_000, 0, true);
         space.round().begin(List.of(sealed(50_000, 40_000)));
@@ -176,7 +176,7 @@ class DiskSpaceTest {
 
     /** It is not refused for the moment in which a file is neither there nor gone. */
     @Test
-    void deleteWaitsForAFileThatIsGivenBack() throws Exception {
+    void deleteWaitsForMergeInputToBeFreed() throws Exception {
         Segment input = sealed(50_000, 40_000);
         space.round().begin(List.of(input));
         space.makeRoomForCopies(40_000);
@@ -190,7 +190,7 @@ class DiskSpaceTest {
                 outcome.set(e);
             }
         });
-        space.round().giveBack(input, () -> {
+        space.round().deleteInput(input, () -> {
             deleter.start();
             while (deleter.getState() != Thread.State.BLOCKED && deleter.isAlive()) {
                 Thread.onSpinWait();
@@ -202,7 +202,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void theRoomOfAHintThatIsBeingWrittenIsLeftAlone() throws IOException {
+    void spaceForHintInProgressIsProtected() throws IOException {
         directory.usable(MERGE + 1000);
         assertTrue(space.makeRoomForHint(600));
         assertThrows(StoreFullException.class, () -> space.admit(401, 0, true));
@@ -213,7 +213,7 @@ class DiskSpaceTest {
 
     /** With hints, where the inputs had none. Deletes would use it up, and at the end no merge could begin. */
     @Test
-    void whatAMergeWritesAndDoesNotGiveBackIsKept() throws IOException {
+    void netGrowthOfAMergeIsReserved() throws IOException {
         space.round().begin(List.of(sealed(50_000, 50_000)));
         space.makeRoomForCopies(90_000);
         space.round().copied(90_000);
@@ -224,7 +224,7 @@ class DiskSpaceTest {
 
     /** An answer is good for half of what it left, so that others who write to the volume do not use up the rest. */
     @Test
-    void asksAgainBeforeWhatWasLeftIsSpent() throws IOException {
+    void freeSpaceIsRecheckedBeforeItRunsOut() throws IOException {
         directory.usable(KEPT + 100_000);
         space.admit(20_000, 0, false); // 80,000 left, half of it on credit
         directory.usable(0);
@@ -235,7 +235,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void aRefusalLeavesNoCredit() {
+    void rejectionLeavesNoCredit() {
         directory.usable(KEPT + 100);
         assertThrows(StoreFullException.class, () -> space.admit(101, 0, false));
         directory.usable(0);
@@ -243,7 +243,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void theReserveIsAtMostAnEighthOfTheVolume() throws IOException {
+    void reserveIsAtMostAnEighthOfTheVolume() throws IOException {
         space = space(1L << 60, sealed(1L << 60, 0));
         directory.usable(VOLUME / 8 + MARGIN + 1000);
         space.admit(1000, 0, false);
@@ -251,7 +251,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void theLongestSegmentCanBeMerged() throws IOException {
+    void reserveSufficesToMergeTheLongestSegment() throws IOException {
         space = space(SEGMENT, sealed(300_000, 250_000));
         directory.usable(merge(250_000, 1) + DELETES + MARGIN);
         space.admit(1, 0, true);
@@ -262,7 +262,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void theShortageIsKnownBeforeAnythingIsRefused() throws IOException {
+    void pressureIsReportedBeforeWritesAreRejected() throws IOException {
         directory.usable(KEPT + 2 * SEGMENT);
         assertEquals(DiskPressure.NONE, space.pressure());
         directory.usable(KEPT + 2 * SEGMENT - 1);
@@ -274,18 +274,18 @@ class DiskSpaceTest {
     }
 
     @Test
-    void hintsAndStatsLeaveWhatIsKeptForMerges() throws IOException {
+    void hintsAndStatsDoNotUseTheMergeReserve() throws IOException {
         directory.usable(MERGE + 500);
         assertTrue(space.makeRoomForHint(500));
         assertFalse(space.makeRoomForHint(501));
         directory.usable(MERGE + DELETES + 500);
-        assertTrue(space.roomForAdvice(500));
-        assertFalse(space.roomForAdvice(501));
+        assertTrue(space.roomForOptionalFile(500));
+        assertFalse(space.roomForOptionalFile(501));
     }
 
     /** Its inputs may have had no hint. Then the disk would be fuller after the merge than before. */
     @Test
-    void aMergeWritesNoHintThatWouldKeepTheNextOneFromItsRoom() throws IOException {
+    void mergeSkipsHintThatWouldStarveTheNextMerge() throws IOException {
         List<Segment> inputs = List.of(sealed(50_000, 10_000));
         space.round().begin(inputs);
         space.makeRoomForCopies(10_000);
@@ -309,7 +309,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void whileRoomIsTightAFileHoldsWhatIsKept() throws IOException {
+    void reserveFileHoldsSpaceWhileDiskIsLow() throws IOException {
         disk.capacity(4 << 20);
         long all = disk.usableBytes();
         space.refill();
@@ -335,7 +335,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void aFullStoreCanBeReadAndEmptiedAndUsedAgain() throws IOException {
+    void fullStoreCanBeReadEmptiedAndReused() throws IOException {
         Options options = Options.defaults().segmentLength(64 * 1024).mergePolicy(MergePolicy.manual());
         disk.capacity(2 << 20);
         try (Stave store = Engine.open(directory, options, false)) {

@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A disk that large values have filled is noticed, and the store can be emptied (I8). */
+/** Tests that a disk filled by blobs is reported, and that the store can still be emptied (I8). */
 @ExtendWith(QuietLog.class)
 class FullDiskBlobTest {
 
@@ -50,7 +50,7 @@ class FullDiskBlobTest {
     }
 
     @Test
-    void whoListensHearsOfADiskThatLargeValuesFill() {
+    void listenerIsNotifiedWhenBlobsFillTheDisk() {
         directory.capacity(20_000_000);
         try (Stave store = Engine.open(directory, options, true)) {
             fill(store, 0, BLOB);
@@ -60,7 +60,7 @@ class FullDiskBlobTest {
     }
 
     @Test
-    void aDiskFullOfLargeValuesCanBeEmptied() {
+    void diskFullOfBlobsCanBeEmptied() {
         directory.capacity(20_000_000);
         try (Stave store = Engine.open(directory, options, true)) {
             store.put(new byte[] {1}, new byte[10]);

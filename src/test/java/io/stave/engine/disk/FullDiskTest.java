@@ -15,8 +15,8 @@ import io.stave.StoreFullException;
 import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.model.Held;
 import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A store on a full disk loses nothing, lives on, and can be emptied (I8). */
+/** Tests that a store on a full disk loses nothing, keeps running and can be emptied (I8). */
 @ExtendWith(QuietLog.class)
 class FullDiskTest {
 
@@ -100,7 +100,7 @@ class FullDiskTest {
      */
     @Tag("long")
     @Test
-    void whatAMergeLeavesIsEnoughForDeletesWhereOthersFillALargeDisk() throws IOException {
+    void mergeLeavesSpaceForDeletesOnExternallyFilledDisk() throws IOException {
         Options options = Options.defaults().durability(Durability.OS).mergePolicy(MergePolicy.manual());
         int length = 50_000;
         long volume = 1 << 30;
@@ -128,7 +128,7 @@ class FullDiskTest {
 
     /** The group is refused as a whole, for the sake of the put. */
     @Test
-    void deleteIsNotRefusedForThePutThatItSharesAGroupWith() throws Exception {
+    void deleteSucceedsInGroupWithRejectedPut() throws Exception {
         directory.capacity(120_000);
         GateDirectory gated = new GateDirectory(directory);
         try (Stave store = Engine.open(gated, OPTIONS.mergePolicy(MergePolicy.manual()), false)) {
@@ -146,7 +146,7 @@ class FullDiskTest {
             directory.capacity(capacity + 1000);
             // The next segment may just be being created, which is no put.
             GateDirectory.Gate gate = gated.hold(
-                    GateDirectory.Act.FORCE,
+                    GateDirectory.FileOp.FORCE,
                     name -> GateDirectory.segment(name)
                             && !Thread.currentThread().getName().startsWith("stave-roll"));
             Background<Long> leader = Background.run(() -> store.put(new byte[] {1}, new byte[10]));
@@ -177,7 +177,7 @@ class FullDiskTest {
      * filled again.
      */
     @Test
-    void whoeverTakesTheRestTheStoreCanBeEmptied() throws IOException {
+    void storeCanBeEmptiedOnExternallyFilledDisk() throws IOException {
         for (int seed = 0; seed < 12; seed++) {
             SimulatedDirectory disk = new SimulatedDirectory();
             disk.capacity(400_000);
@@ -249,19 +249,19 @@ class FullDiskTest {
 
     /** Somebody else takes the last byte, at every length the disk can have. */
     @Test
-    void whereverTheDiskEndsNothingAcknowledgedIsLost() throws IOException {
+    void acknowledgedWritesSurviveAtAnyDiskCapacity() throws IOException {
         for (long room = 0; room < 9000; room += 111) {
             SimulatedDirectory disk = new SimulatedDirectory();
-            Map<Integer, Held> acknowledged = new TreeMap<>();
+            Map<Integer, ModelValue> acknowledged = new TreeMap<>();
             Stave store = open(disk);
             store.put(Keys.key(0), new byte[10]);
             disk.capacity((1L << 40) - disk.usableBytes() + room);
             for (int i = 0; i < 40; i++) {
                 byte[] value = Keys.value(i, 300 + i);
                 try {
-                    acknowledged.put(i % Keys.COUNT, new Held(store.put(Keys.key(i % Keys.COUNT), value), value));
+                    acknowledged.put(i % Keys.COUNT, new ModelValue(store.put(Keys.key(i % Keys.COUNT), value), value));
                 } catch (StoreFullException e) {
-                    acknowledged.putIfAbsent(0, new Held(1, new byte[10]));
+                    acknowledged.putIfAbsent(0, new ModelValue(1, new byte[10]));
                 }
                 if (i % 10 == 9) {
                     attempt(store::merge);
@@ -287,7 +287,7 @@ class FullDiskTest {
     }
 
     @Test
-    void storeThatFailedForWantOfRoomLeavesNoFilesBehind() throws IOException {
+    void outOfSpaceFailureLeavesNoFilesBehind() throws IOException {
         directory.capacity(60_000);
         try (Stave store = open(directory)) {
             fill(store, 0);

@@ -23,7 +23,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The file that holds room for a merge and some deletes, whoever takes the rest of the disk (I8). */
+/** Tests the reserve file, which holds space for a merge and some deletes even if other programs fill the disk (I8). */
 @ExtendWith(QuietLog.class)
 class ReserveTest {
 
@@ -56,7 +56,7 @@ class ReserveTest {
     }
 
     @Test
-    void itTakesRoomPieceByPieceAndGivesItBackInBlocks() throws IOException {
+    void growsIncrementallyAndShrinksInBlocks() throws IOException {
         long usable = directory.usableBytes();
         Reserve reserve = Reserve.open(directory);
         assertTrue(reserve.grow(2 * PIECE));
@@ -76,7 +76,7 @@ class ReserveTest {
     }
 
     @Test
-    void itIsReleasedOnce() throws IOException {
+    void isReleasedOnlyOnce() throws IOException {
         Reserve reserve = reserve(PIECE);
         assertTrue(reserve.release());
         assertFalse(reserve.release());
@@ -85,7 +85,7 @@ class ReserveTest {
     }
 
     @Test
-    void aFileThatCannotBeMadeLongerKeepsWhatItHas() throws IOException {
+    void failedGrowthKeepsTheCurrentSize() throws IOException {
         Reserve reserve = reserve(PIECE);
         directory.failAt(1, Fault.ENOSPC.on(Fault.Call.WRITE));
         assertFalse(reserve.grow(2 * PIECE));
@@ -99,7 +99,7 @@ class ReserveTest {
     }
 
     @Test
-    void theNextOpenerTakesItOver() throws IOException {
+    void existingFileIsReusedOnOpen() throws IOException {
         reserve(2 * PIECE).close();
         Reserve next = Reserve.open(directory);
         assertEquals(2 * PIECE, next.bytes());
@@ -136,7 +136,7 @@ class ReserveTest {
     }
 
     @Test
-    void onADiskThatOthersHaveFilledDeletesAndMergesStillWork() throws IOException {
+    void deletesAndMergesWorkOnExternallyFilledDisk() throws IOException {
         try (Stave store = filledByOthers()) {
             long length = length();
             assertThrows(StoreFullException.class, () -> store.put(key(999), new byte[500]));
@@ -153,7 +153,7 @@ class ReserveTest {
     }
 
     @Test
-    void onADiskThatOthersHaveFilledAStoreCanBeOpened() throws IOException {
+    void storeOpensOnExternallyFilledDisk() throws IOException {
         Stave store = filledByOthers();
         // It dies before it can be closed.
         SimulatedDirectory after = directory.crash(CrashState.everything());
@@ -166,7 +166,7 @@ class ReserveTest {
     }
 
     @Test
-    void whenThereIsRoomAgainTheFileComesBack() throws IOException {
+    void reserveIsRefilledWhenSpaceReturns() throws IOException {
         try (Stave store = filledByOthers()) {
             long length = length();
             for (int i = 30; i < 40; i++) {

@@ -11,7 +11,7 @@ import io.stave.engine.support.LogFile;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** New segments are as long as the options say, but short beside the store and the volume. */
+/** Tests the length of new segments: at most the configured length, and small relative to the store and the volume. */
 class SegmentSizingTest {
 
     private static final long KIB = 1024;
@@ -28,7 +28,7 @@ class SegmentSizingTest {
     }
 
     @Test
-    void fourLargeGroupsGoIntoOneButNoMoreThanASixteenthOfTheStore() {
+    void segmentFitsFourGroupsUpToASixteenthOfStore() {
         long volume = 1000 * 1024 * MIB;
         assertEquals(34 * MIB, sizing(256 * MIB, volume, 1024 * MIB).ofGroups(8 * MIB));
         assertEquals(64 * MIB, sizing(256 * MIB, volume, 1024 * MIB).ofGroups(64 * MIB));
@@ -38,7 +38,7 @@ class SegmentSizingTest {
     }
 
     @Test
-    void segmentsGrowWithTheStoreFromFourMebibytesToTheOption() {
+    void lengthGrowsWithStoreFrom4MiBToConfiguredMax() {
         long volume = 1000 * 1024 * MIB;
         assertEquals(4 * MIB, length(256 * MIB, volume, 64));
         assertEquals(4 * MIB, length(256 * MIB, volume, 128 * MIB));
@@ -49,7 +49,7 @@ class SegmentSizingTest {
     }
 
     @Test
-    void thoseOfTheLogAreFourTimesAsLongWhileNextToNothingHasDied() {
+    void logSegmentsAreFourTimesLongerWithLittleGarbage() {
         Mapping nothing = new SimulatedDirectory().allocate(1);
         Segment segment = Segment.sealed(LogFile.STORE, 1, nothing, 1024 * MIB, 0, 1, 9, false);
         LiveSegments segments = new LiveSegments(List.of(segment));
@@ -67,20 +67,20 @@ class SegmentSizingTest {
     }
 
     @Test
-    void fewDeadBytesAreFewBesideASegmentToo() {
-        assertEquals(16 * MIB, sizing(256 * MIB, 1000 * 1024 * MIB, 64).few());
-        assertEquals(256, sizing(4 * KIB, 1000 * 1024 * MIB, 64).few());
-        assertEquals(2 * MIB, sizing(256 * MIB, 1024 * MIB, 64).few());
+    void minGarbageScalesWithSegmentLength() {
+        assertEquals(16 * MIB, sizing(256 * MIB, 1000 * 1024 * MIB, 64).minGarbage());
+        assertEquals(256, sizing(4 * KIB, 1000 * 1024 * MIB, 64).minGarbage());
+        assertEquals(2 * MIB, sizing(256 * MIB, 1024 * MIB, 64).minGarbage());
     }
 
     @Test
-    void whatTheOptionsSayIsTheMost() {
+    void configuredLengthIsTheMaximum() {
         assertEquals(4 * KIB, length(4 * KIB, 1000 * 1024 * MIB, 4096 * MIB));
         assertEquals(4 * KIB, length(4 * KIB, 1000 * 1024 * MIB, 64));
     }
 
     @Test
-    void onASmallVolumeTheyAreShort() {
+    void segmentsAreShortOnSmallVolumes() {
         assertEquals(128 * KIB, length(256 * MIB, 4 * MIB, 64));
         assertEquals(64 * KIB, length(256 * MIB, MIB, 64));
         assertEquals(768 * KIB, length(256 * MIB, 24 * MIB, 20 * MIB));

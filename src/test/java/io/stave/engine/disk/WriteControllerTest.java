@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** How long writers rest, on a clock of the test's own. */
+/** Tests the duration of write stalls, using a manual clock. */
 class WriteControllerTest {
 
     private static final long MIB = 1 << 20;
@@ -62,7 +62,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void upToTheLimitNobodyRests() {
+    void noStallUpToTheGarbageLimit() {
         controller.planned(true);
         dead(LIMIT);
         assertEquals(0, append(1000));
@@ -71,7 +71,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void halfWayWritersAreAsFastAsMerges() {
+    void writeRateMatchesMergeRateAtHalfStrength() {
         controller.planned(true);
         mergeGivesBack10MiBASecond();
         dead(LIMIT + STEP / 2);
@@ -83,7 +83,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void theMoreIsDeadTheLongerTheyRest() {
+    void stallsGrowWithGarbage() {
         controller.planned(true);
         mergeGivesBack10MiBASecond();
         long before = 0;
@@ -97,16 +97,16 @@ class WriteControllerTest {
     }
 
     @Test
-    void noGroupRestsForLongerThanHalfASecond() {
+    void noGroupStallsLongerThanHalfASecond() {
         controller.planned(true);
         dead(STORE / 2);
         long started = clock.now;
         controller.admit(1 << 30, 1);
-        assertEquals(WriteController.MOST_NANOS, clock.now - started);
+        assertEquals(WriteController.MAX_STALL_NANOS, clock.now - started);
     }
 
     @Test
-    void writersAreNeverSlowerThanASixteenthOfMerging() {
+    void writeRateIsAtLeastASixteenthOfMergeRate() {
         controller.planned(true);
         mergeGivesBack10MiBASecond();
         dead(STORE / 2);
@@ -114,20 +114,20 @@ class WriteControllerTest {
     }
 
     @Test
-    void aFewBytesAreNobodysConcern() {
+    void smallAmountsOfGarbageNeverCauseStalls() {
         MergePolicy policy = MergePolicy.automatic();
-        assertEquals(4 * MIB, GarbageThreshold.ofResting(policy, 100_000, 0));
-        assertEquals(4 * MIB, GarbageThreshold.ofResting(policy, 17 * MIB, 0));
-        assertEquals(16 * MIB, GarbageThreshold.ofResting(policy, 17 * MIB, 16 * MIB));
-        assertEquals(23 * MIB, GarbageThreshold.ofResting(policy, 100 * MIB, 16 * MIB));
+        assertEquals(4 * MIB, GarbageThreshold.forThrottling(policy, 100_000, 0));
+        assertEquals(4 * MIB, GarbageThreshold.forThrottling(policy, 17 * MIB, 0));
+        assertEquals(16 * MIB, GarbageThreshold.forThrottling(policy, 17 * MIB, 16 * MIB));
+        assertEquals(23 * MIB, GarbageThreshold.forThrottling(policy, 100 * MIB, 16 * MIB));
         assertEquals(
                 1000,
-                GarbageThreshold.ofResting(policy.deadBytes(1000), 100_000, 16 * MIB),
+                GarbageThreshold.forThrottling(policy.deadBytes(1000), 100_000, 16 * MIB),
                 "unless the policy says so");
     }
 
     @Test
-    void itLetsGoWhenMergesHaveCaughtUp() {
+    void throttlingEndsWhenMergesCatchUp() {
         controller.planned(true);
         dead(STORE / 2);
         assertTrue(append(3) > 0);
@@ -140,7 +140,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void nobodyRestsIfAMergeCouldNotHelp() {
+    void noStallIfMergingCannotHelp() {
         dead(STORE / 2);
         assertEquals(0, append(1000));
         controller.planned(true);
@@ -154,7 +154,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void whatDiesBeforeTheMergeHasPlannedAgainCounts() {
+    void garbageCreatedSinceLastPlanCounts() {
         mergeGivesBack10MiBASecond();
         dead(LIMIT);
         controller.planned(false);
@@ -170,7 +170,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void aRestEndsWhenAMergeCannotHelpAnyMore() {
+    void stallEndsWhenMergingCanNoLongerHelp() {
         WriteController[] made = new WriteController[1];
         NanoClock ending = new NanoClock() {
             @Override
@@ -197,7 +197,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void aNearlyFullDiskCountsLikeDeadBytes() {
+    void nearlyFullDiskThrottlesLikeGarbage() {
         dead(0);
         controller.planned(true);
         mergeGivesBack10MiBASecond();
@@ -209,18 +209,18 @@ class WriteControllerTest {
     }
 
     @Test
-    void anInterruptNeitherShortensTheRestNorIsLost() {
+    void interruptDoesNotShortenStallAndIsPreserved() {
         controller.planned(true);
         dead(STORE / 2);
         Thread.currentThread().interrupt();
         long started = clock.now;
         controller.admit(1 << 30, 0);
-        assertEquals(WriteController.MOST_NANOS, clock.now - started);
+        assertEquals(WriteController.MAX_STALL_NANOS, clock.now - started);
         assertTrue(Thread.interrupted());
     }
 
     @Test
-    void deadBytesThatAreNotSealedYetCountFromOneSegmentOn() throws IOException {
+    void unsealedGarbageCountsOnlyBeyondOneSegment() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         SegmentHeader header = new SegmentHeader(LogFile.STORE, 2, 10, 0);
         SegmentAppender active = SegmentAppender.create(directory, header, 64 * MIB, mapping -> {}, Runnable::run);
@@ -235,7 +235,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void damagedSegmentsDoNotCountForTheyCannotBeMerged() {
+    void garbageInCorruptSegmentsIsIgnored() {
         controller.planned(true);
         dead(STORE / 2);
         segment.markDamaged();

@@ -1,15 +1,15 @@
 package io.stave.engine.enumeration;
 
-import static io.stave.engine.enumeration.Changes.gone;
+import static io.stave.engine.enumeration.WriteGenerator.gone;
 
 import io.stave.Durability;
 
-/** Batches of all kinds. */
+/** Crash test scripts for batches. */
 final class BatchScripts {
 
     private BatchScripts() {}
 
-    static void small(Life life) {
+    static void small(ScriptedStore life) {
         life.open();
         life.put(0, 60);
         life.batch(life.change(1, 60), life.change(2, 300), gone(0), life.change(3, 0));
@@ -20,7 +20,7 @@ final class BatchScripts {
     }
 
     /** Longer than a segment, so that each gets one of its own. */
-    static void ofTheirOwn(Life life) {
+    static void ofTheirOwn(ScriptedStore life) {
         life.open();
         life.put(1, 100);
         life.batch(life.change(1, 1500), life.change(2, 1500), life.change(3, 1500), life.change(5, 40));
@@ -28,7 +28,7 @@ final class BatchScripts {
         life.batch(life.change(2, 2200), gone(1), life.change(3, 2300), gone(5), life.change(6, 60));
     }
 
-    static void unforced(Life life) {
+    static void unforced(ScriptedStore life) {
         life.open();
         life.put(0, 60);
         life.promise(Durability.OS);
@@ -44,7 +44,7 @@ final class BatchScripts {
     }
 
     /** Batches lie in segments that are merged one by one: each record goes its own way. */
-    static void merged(Life life) {
+    static void merged(ScriptedStore life) {
         life.open();
         life.batch(life.change(0, 900), life.change(1, 900), life.change(2, 900));
         life.batch(life.change(3, 1400), gone(0), life.change(4, 1400));

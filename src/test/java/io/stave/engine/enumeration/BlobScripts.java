@@ -2,7 +2,7 @@ package io.stave.engine.enumeration;
 
 import io.stave.Durability;
 
-/** Values that lie in blobs, written at once and in uploads. */
+/** Crash test scripts for blobs, written directly and through uploads. */
 final class BlobScripts {
 
     /** Longer than what lies in a segment: two chunks. */
@@ -10,7 +10,7 @@ final class BlobScripts {
 
     private BlobScripts() {}
 
-    static void written(Life life) {
+    static void written(ScriptedStore life) {
         life.open();
         life.put(0, 40);
         life.put(0, LARGE);
@@ -25,7 +25,7 @@ final class BlobScripts {
     }
 
     /** What makes a blob superfluous is not forced of itself. */
-    static void unforced(Life life) {
+    static void unforced(ScriptedStore life) {
         life.open();
         life.put(0, LARGE);
         life.promise(Durability.OS);
@@ -39,7 +39,7 @@ final class BlobScripts {
         life.put(2, 40);
     }
 
-    static void uploaded(Life life) {
+    static void uploaded(ScriptedStore life) {
         life.open();
         life.put(0, 40);
         life.upload(0, LARGE);
@@ -51,7 +51,7 @@ final class BlobScripts {
         life.open();
     }
 
-    static void merged(Life life) {
+    static void merged(ScriptedStore life) {
         life.open();
         life.put(0, LARGE);
         for (int i = 0; i < 5; i++) {

@@ -3,7 +3,7 @@ package io.stave.engine.enumeration;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.engine.keydir.ChosenKeydir;
 import io.stave.engine.support.Silence;
 import org.junit.jupiter.api.BeforeAll;
@@ -11,28 +11,25 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * The crash states of those workloads in which keydirs differ: what they leave at a close, and what merges and recovery
- * do to them.
- */
+/** Enumerates crash states for the workloads in which keydir implementations differ: close, merge and recovery. */
 @Tag("proof")
 class KeydirCrashStatesTest {
 
     /** So many points of each recording are tried. */
-    private static final int POINTS = Proof.of(12, 12, Integer.MAX_VALUE);
+    private static final int POINTS = TestDepth.of(12, 12, Integer.MAX_VALUE);
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @ParameterizedTest
     @EnumSource(names = {"CLOSE_AND_OPEN", "RECOVER_WRITES_WHILE_LOADING", "BLOB_MERGED"})
-    void everyStateThatACrashMayLeaveIsRecovered(Workload workload) {
+    void everyCrashStateRecovers(Workload workload) {
         assumeFalse(ChosenKeydir.isCompact(), "CrashStatesTest tries all workloads with the compact keydir");
-        try (Enumeration enumeration =
-                new Enumeration(Runtime.getRuntime().availableProcessors(), POINTS, Deeper.SOME)) {
-            Tally tally = enumeration.enumerate(workload.record(1));
+        try (CrashEnumerator enumeration =
+                new CrashEnumerator(Runtime.getRuntime().availableProcessors(), POINTS, NestedCrashMode.SOME)) {
+            CrashCounts tally = enumeration.enumerate(workload.record(1));
             System.out.println(workload + " with " + ChosenKeydir.KIND + ": " + tally);
             assertTrue(tally.states() > 30, tally::toString);
         }

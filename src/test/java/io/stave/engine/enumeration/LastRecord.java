@@ -6,7 +6,7 @@ import io.stave.engine.io.Operation;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Finds the last record in what was appended to a segment at once. */
+/** Finds the last record of a single append to a segment. */
 final class LastRecord {
 
     private LastRecord() {}
@@ -38,7 +38,7 @@ final class LastRecord {
         int flags = RecordFormat.flags(bytes, at);
         int key = RecordFormat.keyLength(bytes, at);
         int value = RecordFormat.valueLength(bytes, at);
-        boolean legal = RecordFormat.legal(kind, flags, RecordFormat.sequence(bytes, at), key, value);
+        boolean legal = RecordFormat.isValid(kind, flags, RecordFormat.sequence(bytes, at), key, value);
         return legal ? RecordFormat.length(key, value, (flags & RecordFormat.EXPIRY) != 0) : 0;
     }
 }

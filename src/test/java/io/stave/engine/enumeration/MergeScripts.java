@@ -3,9 +3,9 @@ package io.stave.engine.enumeration;
 import io.stave.Durability;
 
 /**
- * Merges of all kinds. Segments are numbered from 1, outputs go on where the others have ended. Whatever the seed
- * draws, two values of about 1,700 bytes fill a segment, so do three of 1,150, and so does one of 3,200, which leaves
- * room for some tombstones.
+ * Crash test scripts for merges. Segments are numbered from 1, and merge outputs continue the numbering. For any seed,
+ * a segment is filled by two values of about 1,700 bytes, three of 1,150, or one of 3,200, which leaves room for a few
+ * tombstones.
  */
 final class MergeScripts {
 
@@ -15,7 +15,7 @@ final class MergeScripts {
     private MergeScripts() {}
 
     /** Three segments and the active one, with dead records in each and tombstones for records in others. */
-    private static void live(Life life) {
+    private static void live(ScriptedStore life) {
         life.open();
         life.put(0, 900);
         life.put(1, 900);
@@ -32,13 +32,13 @@ final class MergeScripts {
         life.put(0, 60);
     }
 
-    static void all(Life life) {
+    static void all(ScriptedStore life) {
         live(life);
         life.merge();
         life.put(7, 40);
     }
 
-    static void twice(Life life) {
+    static void twice(ScriptedStore life) {
         live(life);
         life.merge();
         life.put(1, 60);
@@ -49,7 +49,7 @@ final class MergeScripts {
     }
 
     /** Each round leaves out segments that hold what the tombstones of the others hide. */
-    static void partial(Life life) {
+    static void partial(ScriptedStore life) {
         life.open();
         life.put(0, 1700);
         life.put(1, 1700);
@@ -68,7 +68,7 @@ final class MergeScripts {
     }
 
     /** Segments that hold little but tombstones. */
-    static void tombstones(Life life) {
+    static void tombstones(ScriptedStore life) {
         life.open();
         for (int key = 0; key < 6; key++) {
             life.put(key, 1150);
@@ -87,7 +87,7 @@ final class MergeScripts {
     }
 
     /** Puts that expire hide older ones in segments that are merged later. */
-    static void expired(Life life) {
+    static void expired(ScriptedStore life) {
         life.open();
         life.put(0, 1700);
         life.put(1, 1700);
@@ -109,7 +109,7 @@ final class MergeScripts {
     }
 
     /** What supersedes the records of the inputs lies in the active segment and is not forced. */
-    static void besideUnforced(Life life) {
+    static void besideUnforced(ScriptedStore life) {
         life.open();
         life.put(0, 1200);
         life.put(1, 1200);
@@ -126,7 +126,7 @@ final class MergeScripts {
     }
 
     /** An open snapshot keeps the files of what was merged. */
-    static void besideSnapshots(Life life) {
+    static void besideSnapshots(ScriptedStore life) {
         life.open();
         life.put(0, 1700);
         life.put(1, 1700);
@@ -143,7 +143,7 @@ final class MergeScripts {
     }
 
     /** RESERVE is there, is made shorter for what finds no room, and is made longer again. */
-    static void onAFullDisk(Life life) {
+    static void onAFullDisk(ScriptedStore life) {
         life.disk(FULL);
         life.open();
         life.fill(1200);

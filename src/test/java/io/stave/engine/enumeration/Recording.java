@@ -8,8 +8,8 @@ import io.stave.engine.model.History;
 import java.util.List;
 
 /**
- * What a script has done to its disk, and what is known of the store at each point: at point p the first p operations
- * were done.
+ * The disk operations of a script, with the expected store state at each point. At point p, the first p operations have
+ * completed.
  */
 final class Recording {
 
@@ -72,7 +72,7 @@ final class Recording {
      * Judges what a recovery from a crash at a point has led to: the state behind a prefix of the writes, with all that
      * was acknowledged (I1, I4, I5, I6, I7), and neither a version nor a segment id that was ever used before (I3).
      */
-    void check(int point, Outcome outcome) {
+    void check(int point, RecoveryOutcome outcome) {
         Step step = stepAt(point);
         History known = step.known().copy();
         known.recovered(outcome.contents());

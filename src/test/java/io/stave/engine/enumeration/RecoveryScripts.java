@@ -4,13 +4,13 @@ import io.stave.Durability;
 import io.stave.engine.io.CrashState;
 import java.io.IOException;
 
-/** Recoveries from what crashes have left. */
+/** Crash test scripts that start by recovering from an earlier crash. */
 final class RecoveryScripts {
 
     private RecoveryScripts() {}
 
     /** The first part of each; with what follows a crash, the last put is torn, and all before it is there. */
-    private static void unforced(Life life) {
+    private static void unforced(ScriptedStore life) {
         life.open();
         life.put(0, 60);
         life.put(1, 3200);
@@ -21,11 +21,11 @@ final class RecoveryScripts {
     }
 
     /** The first bytes of the last write are left, and all before it. */
-    private static CrashState torn(Life life, int bytes) {
+    private static CrashState torn(ScriptedStore life, int bytes) {
         return CrashState.torn(life.lastOperation(), bytes);
     }
 
-    private static void goOn(Life life) {
+    private static void goOn(ScriptedStore life) {
         life.promise(Durability.SYNC);
         life.open();
         life.put(3, 60);
@@ -33,7 +33,7 @@ final class RecoveryScripts {
         life.put(1, 40);
     }
 
-    static void tornTail(Life life) throws IOException {
+    static void tornTail(ScriptedStore life) throws IOException {
         unforced(life);
         life.put(3, 700);
         life.crash(torn(life, 600));
@@ -41,7 +41,7 @@ final class RecoveryScripts {
         life.close();
     }
 
-    static void nothingBehindTheHeader(Life life) throws IOException {
+    static void nothingBehindTheHeader(ScriptedStore life) throws IOException {
         life.open();
         life.put(0, 60);
         life.promise(Durability.OS);
@@ -52,7 +52,7 @@ final class RecoveryScripts {
     }
 
     /** Several unsealed segments, the first of them cut: the others go. */
-    static void cutInFrontOfOthers(Life life) throws IOException {
+    static void cutInFrontOfOthers(ScriptedStore life) throws IOException {
         life.openWithSealerHeld();
         life.put(0, 1700);
         life.put(1, 1700);
@@ -68,7 +68,7 @@ final class RecoveryScripts {
     }
 
     /** Several unsealed segments, whole. */
-    static void wholeAndUnsealed(Life life) throws IOException {
+    static void wholeAndUnsealed(ScriptedStore life) throws IOException {
         life.openWithSealerHeld();
         life.put(0, 1700);
         life.put(1, 1700);
@@ -81,7 +81,7 @@ final class RecoveryScripts {
     }
 
     /** A merge was about to be committed: its outputs are strays, and so is a MANIFEST. */
-    static void orphans(Life life) throws IOException {
+    static void orphans(ScriptedStore life) throws IOException {
         MergeScripts.all(life);
         life.put(1, 60);
         life.delete(2);
@@ -89,14 +89,14 @@ final class RecoveryScripts {
         goOn(life);
     }
 
-    static void lostHint(Life life) throws IOException {
+    static void lostHint(ScriptedStore life) throws IOException {
         unforced(life);
         life.close();
         life.spoilHint(true);
         goOn(life);
     }
 
-    static void spoiltHint(Life life) throws IOException {
+    static void spoiltHint(ScriptedStore life) throws IOException {
         unforced(life);
         life.close();
         life.spoilHint(false);
@@ -104,7 +104,7 @@ final class RecoveryScripts {
     }
 
     /** Writes meet a keydir that is still loading: they replace and delete keys, and a blob, in pending hints. */
-    static void writesWhileLoading(Life life) throws IOException {
+    static void writesWhileLoading(ScriptedStore life) throws IOException {
         life.open();
         life.put(0, 1700);
         life.put(4, 5000);
@@ -123,7 +123,7 @@ final class RecoveryScripts {
     }
 
     /** The store is closed, and then killed, before its keydir is loaded. A damaged hint is repaired at the end. */
-    static void stoppedWhileLoading(Life life) throws IOException {
+    static void stoppedWhileLoading(ScriptedStore life) throws IOException {
         unforced(life);
         life.close();
         life.openDeferred();
@@ -138,7 +138,7 @@ final class RecoveryScripts {
     }
 
     /** The process dies and the machine lives: recovery builds on what was never forced. */
-    static void killed(Life life) throws IOException {
+    static void killed(ScriptedStore life) throws IOException {
         unforced(life);
         life.kill();
         goOn(life);
@@ -146,7 +146,7 @@ final class RecoveryScripts {
         life.open();
     }
 
-    static void killedUnsealed(Life life) throws IOException {
+    static void killedUnsealed(ScriptedStore life) throws IOException {
         life.openWithSealerHeld();
         life.put(0, 1700);
         life.put(1, 1700);

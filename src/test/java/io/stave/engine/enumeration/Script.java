@@ -2,9 +2,9 @@ package io.stave.engine.enumeration;
 
 import java.io.IOException;
 
-/** What is done to a store, step by step; a life without an end ends as a process that is killed. */
+/** A sequence of operations on a store. A script that does not close the store ends like a killed process. */
 interface Script {
 
     /** Does it. */
-    void run(Life life) throws IOException;
+    void run(ScriptedStore life) throws IOException;
 }

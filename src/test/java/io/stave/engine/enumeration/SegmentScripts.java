@@ -2,12 +2,12 @@ package io.stave.engine.enumeration;
 
 import io.stave.Durability;
 
-/** Segments that begin, end, are sealed and get hints. */
+/** Crash test scripts for creating, rolling and sealing segments and for writing hints. */
 final class SegmentScripts {
 
     private SegmentScripts() {}
 
-    static void roll(Life life) {
+    static void roll(ScriptedStore life) {
         life.open();
         life.put(0, 1700);
         life.put(1, 1700);
@@ -18,7 +18,7 @@ final class SegmentScripts {
         life.put(1, 1200);
     }
 
-    static void rollUnforced(Life life) {
+    static void rollUnforced(ScriptedStore life) {
         life.open();
         life.promise(Durability.OS);
         life.put(0, 1200);
@@ -35,7 +35,7 @@ final class SegmentScripts {
      * The sealer is held, so that segments pile up that are not sealed: the first is forced, the others are not. Then a
      * write is forced with all before it.
      */
-    static void unsealed(Life life) {
+    static void unsealed(ScriptedStore life) {
         life.openWithSealerHeld();
         life.put(0, 1700);
         life.put(1, 1700);
@@ -58,7 +58,7 @@ final class SegmentScripts {
         life.put(0, 40);
     }
 
-    static void closeAndOpen(Life life) {
+    static void closeAndOpen(ScriptedStore life) {
         life.open();
         life.put(0, 60);
         life.put(1, 70);
@@ -76,7 +76,7 @@ final class SegmentScripts {
         life.open();
     }
 
-    static void segmentIds(Life life) {
+    static void segmentIds(ScriptedStore life) {
         life.open();
         life.put(0, 60);
         life.skipSegmentIds();

@@ -11,31 +11,31 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every state that a crash is taken to leave at one point:
+ * The crash states that are tried at one point.
  *
  * <ul>
- *   <li>what {@link CrashStates} says: nothing of what was not forced, all, every subset up to
- *       {@link CrashStates#EXHAUSTIVE} operations, and beyond that every prefix, each operation alone, all but each,
- *       names without bytes, bytes without names, and random subsets; each write torn at each sector, as a length
- *       without bytes, as garbage;
- *   <li>of the last write, with all before it: torn at every byte of its last record, of long ones at every byte of the
- *       beginning and of the end and at some between; each sector, and each page, alone lost, alone left and alone
- *       garbage;
- *   <li>random ones, as {@link CrashState#random} has them.
+ *   <li>Those of {@link CrashStates}: none or all of the unsynced operations, and every subset for up to
+ *       {@link CrashStates#EXHAUSTIVE} operations. Beyond that: every prefix, each operation alone, all but each one,
+ *       directory entries without data, data without directory entries, and random subsets. Also each write torn at
+ *       each sector, reduced to its length, or replaced by garbage.
+ *   <li>For the last write, with all earlier ones kept: a tear at every byte of its last record (for long records, at
+ *       every byte near both ends and at some in between), and each sector and each page as the only one lost, kept or
+ *       garbled.
+ *   <li>Random states from {@link CrashState#random}.
  * </ul>
  */
 final class StateSpace {
 
     /** So many random states are drawn where every subset is tried, and so many where not. */
-    private static final int FEW = 6;
+    private static final int RANDOM_STATES_IF_EXHAUSTIVE = 6;
 
-    private static final int MANY = 24;
+    private static final int RANDOM_STATES = 24;
 
     /** Of records longer than this, bytes inside are sampled: one in {@link #STEP}. */
     private static final int LONG = 512;
 
     /** What is torn at every byte of long records too: so much of the beginning and of the end. */
-    private static final int EDGE = 40;
+    private static final int EDGE_BYTES = 40;
 
     private static final int STEP = 64;
 
@@ -56,7 +56,7 @@ final class StateSpace {
 
     /** The same, but torn at sectors only. */
     static List<CrashState> withoutBytes(List<Operation> unsynced, long seed) {
-        int random = unsynced.size() <= CrashStates.EXHAUSTIVE ? FEW : MANY;
+        int random = unsynced.size() <= CrashStates.EXHAUSTIVE ? RANDOM_STATES_IF_EXHAUSTIVE : RANDOM_STATES;
         List<CrashState> states = CrashStates.of(unsynced, random, seed);
         Operation last = lastWrite(unsynced);
         if (last != null) {
@@ -73,7 +73,7 @@ final class StateSpace {
         SplittableRandom random = new SplittableRandom(seed ^ write.index());
         for (int bytes = begin; bytes < end; ) {
             states.add(CrashState.torn(write.index(), bytes));
-            boolean inside = end - begin > LONG && bytes >= begin + EDGE && bytes < end - EDGE;
+            boolean inside = end - begin > LONG && bytes >= begin + EDGE_BYTES && bytes < end - EDGE_BYTES;
             bytes += inside ? 1 + random.nextInt(2 * STEP - 1) : 1;
         }
     }

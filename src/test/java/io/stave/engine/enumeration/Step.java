@@ -3,13 +3,13 @@ package io.stave.engine.enumeration;
 import io.stave.engine.model.History;
 
 /**
- * One thing that a script did.
+ * One step of a script.
  *
- * @param from the operation of the disk that it began with; it lasted until the next step began
- * @param what what it was, in words
- * @param known what a crash in it may take back: all that was acknowledged before it is known, and what it writes
- *     itself is not answered yet
- * @param now what the clock showed, in epoch milliseconds
- * @param largestVersion no larger version was given out by the time it had ended
+ * @param from the index of its first disk operation; it lasts until the next step starts
+ * @param what a description
+ * @param known what a crash during the step may undo: earlier acknowledged writes are known, and its own are still
+ *     unacknowledged
+ * @param now the clock time, in epoch milliseconds
+ * @param largestVersion an upper bound on the versions issued by the end of the step
  */
 record Step(int from, String what, History known, long now, long largestVersion) {}

@@ -10,7 +10,7 @@ import io.stave.engine.io.StoreId;
 import java.io.IOException;
 import java.util.function.UnaryOperator;
 
-/** The scripts, by the names that a failure prints. */
+/** The crash test scripts, under the names that failures print. */
 enum Workload {
     /** The only one that draws the identity of its store anew each time, for it begins with an empty directory. */
     CREATE(WriteScripts::create),
@@ -68,7 +68,7 @@ enum Workload {
     /** The same on a disk that is not what it seems. */
     Recording record(long seed, UnaryOperator<StoreDirectory> disguise) {
         try {
-            Life life = new Life(image(seed), seed * values().length + ordinal(), disguise);
+            ScriptedStore life = new ScriptedStore(image(seed), seed * values().length + ordinal(), disguise);
             script.run(life);
             return life.end(this, seed);
         } catch (IOException | RuntimeException | AssertionError e) {

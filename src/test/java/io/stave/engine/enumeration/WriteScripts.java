@@ -1,11 +1,11 @@
 package io.stave.engine.enumeration;
 
-import static io.stave.engine.enumeration.Changes.gone;
+import static io.stave.engine.enumeration.WriteGenerator.gone;
 
 import io.stave.Durability;
 import java.time.Duration;
 
-/** Writes of all kinds, into one segment as a rule. */
+/** Crash test scripts for writes, mostly within one segment. */
 final class WriteScripts {
 
     /** Never over while a script runs. */
@@ -13,13 +13,13 @@ final class WriteScripts {
 
     private WriteScripts() {}
 
-    static void create(Life life) {
+    static void create(ScriptedStore life) {
         life.open();
         life.put(1, 60);
         life.close();
     }
 
-    static void put(Life life) {
+    static void put(ScriptedStore life) {
         life.open();
         life.put(0, 40);
         life.put(1, 120);
@@ -35,7 +35,7 @@ final class WriteScripts {
     }
 
     /** The operations that a crash decides about pile up to more than can be tried in every subset. */
-    static void unforced(Life life) {
+    static void unforced(ScriptedStore life) {
         life.open();
         life.put(0, 40);
         life.promise(Durability.OS);
@@ -61,7 +61,7 @@ final class WriteScripts {
     }
 
     /** Sync markers that no group has brought, and groups behind them. */
-    static void idle(Life life) {
+    static void idle(ScriptedStore life) {
         life.open();
         life.put(0, 40);
         life.idle();
@@ -80,7 +80,7 @@ final class WriteScripts {
         }
     }
 
-    static void conditions(Life life) {
+    static void conditions(ScriptedStore life) {
         life.open();
         life.compareAndSet(0, 60, true);
         life.compareAndSet(0, 70, true);
@@ -97,7 +97,7 @@ final class WriteScripts {
         life.compareAndSet(2, 20, true);
     }
 
-    static void expiry(Life life) {
+    static void expiry(ScriptedStore life) {
         life.open();
         life.put(0, 40);
         life.put(0, 60, 100);
@@ -124,7 +124,7 @@ final class WriteScripts {
     }
 
     /** Appends break off and are undone; the next ones go to the same place. */
-    static void brokenOff(Life life) {
+    static void brokenOff(ScriptedStore life) {
         life.open();
         life.put(0, 100);
         life.putThatBreaksOff(0, 200, 130);
@@ -140,7 +140,7 @@ final class WriteScripts {
         life.put(3, 60);
     }
 
-    static void versions(Life life) {
+    static void versions(ScriptedStore life) {
         life.open();
         life.put(0, 40);
         life.skipVersions();

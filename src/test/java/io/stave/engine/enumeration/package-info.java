@@ -1,19 +1,20 @@
 /**
- * Every crash of a scripted life, in every way that a disk may leave it: each state is recovered and judged.
+ * Exhaustive crash tests: every disk state that a crash can leave, at every point of a script, is recovered and
+ * checked.
  *
  * <pre>
- *   Workload --run once--> Life --takes--> Notes
- *                            |               |
- *                            v               v
- *   log of the disk  --->  Recording: at each point of the log, what a crash may take back
+ *   Workload --run once--&gt; ScriptedStore --records--&gt; StepLog
+ *                            |                           |
+ *                            v                           v
+ *   disk operation log --&gt; Recording: what a crash may undo at each point
  *                            |
- *         Enumeration: every point x StateSpace (every state that a crash may leave there)
- *                            |
- *                            v
- *   Outcomes: each different content once --> Judge --> Outcome --> Recording.check
+ *         CrashEnumerator: every point x StateSpace (the crash states at that point)
  *                            |
  *                            v
- *   Spot: workload, seed, point and state, printed with the command that goes there again
+ *   OutcomeCache: each distinct state once --&gt; RecoveryChecker --&gt; RecoveryOutcome --&gt; Recording.check
+ *                            |
+ *                            v
+ *   CrashCase: workload, seed, point and state, printed with the command that reproduces it
  * </pre>
  */
 @NullMarked

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a recording of the Java Flight Recorder holds of a store. */
+/** Tests the Java Flight Recorder events of a store. */
 @ExtendWith(QuietLog.class)
 class JfrEventsTest {
 
@@ -114,7 +114,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void openTellsWhatItFound() throws Exception {
+    void openEventDescribesTheStore() throws Exception {
         RecordedEvent created = only(record("io.stave.Open", () -> open().close()));
         assertTrue(created.getBoolean("created"));
         assertTrue(created.getBoolean("clean"));
@@ -124,7 +124,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void recoveryTellsWhatItDid() throws Exception {
+    void openEventDescribesRecovery() throws Exception {
         Stave before = open();
         put(before, 0, 20);
         SimulatedDirectory crashed = disk.afterCrash(CrashState.syncedOnly());
@@ -142,7 +142,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void openThatFailsSaysWhy() throws Exception {
+    void failedOpenEventHasTheCause() throws Exception {
         RecordedEvent failed = only(record(
                 "io.stave.Open",
                 () -> assertThrows(
@@ -151,7 +151,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void rollNamesBothSegments() throws Exception {
+    void rollEventNamesBothSegments() throws Exception {
         try (Stave store = open()) {
             List<RecordedEvent> rolls = record("io.stave.Roll", () -> put(store, 0, 20));
             List<SegmentStats> segments = store.stats().segments();
@@ -168,7 +168,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void mergeTellsWhatItsReportTells() throws Exception {
+    void mergeEventMatchesMergeReport() throws Exception {
         try (Stave store = open()) {
             put(store, 0, 20);
             put(store, 0, 20);
@@ -189,7 +189,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void mergeThatFailsSaysWhy() throws Exception {
+    void failedMergeEventHasTheCause() throws Exception {
         Stave store = open();
         store.close();
         RecordedEvent merge =
@@ -199,7 +199,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void forceNamesItsSegmentAndItsBytes() throws Exception {
+    void forceEventHasSegmentAndBytes() throws Exception {
         try (Stave store = open()) {
             put(store, 0, 1);
             long before = store.stats().commits().bytesWritten();
@@ -211,7 +211,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void everyCallIsAnOperationIfItIsSlow() throws Exception {
+    void everySlowCallEmitsAnOperationEvent() throws Exception {
         try (Stave store = open()) {
             byte[] key = bytes("key");
             ByteBuffer buffer = ByteBuffer.wrap(key);
@@ -252,7 +252,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void corruptionNamesThePlaceOnce() throws Exception {
+    void corruptionEventIsEmittedOncePerLocation() throws Exception {
         SegmentStats first;
         try (Stave store = open()) {
             put(store, 0, 20);
@@ -286,7 +286,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void stopNamesTheFailure() throws Exception {
+    void stopEventHasTheCause() throws Exception {
         try (Stave store = open()) {
             put(store, 0, 1);
             RecordedEvent stop = only(record("io.stave.Stop", () -> {
@@ -295,12 +295,12 @@ class JfrEventsTest {
                 assertThrows(StoreFailedException.class, () -> put(store, 2, 3));
                 disk.heal();
             }));
-            assertTrue(stop.getString("failure").contains("force failed"), stop::toString);
+            assertTrue(stop.getString("failure").contains("fsync failed"), stop::toString);
         }
     }
 
     @Test
-    void lowDiskTellsOfEachLevelOnce() throws Exception {
+    void lowDiskEventIsEmittedOncePerLevel() throws Exception {
         disk.capacity(120_000);
         try (Stave store = open()) {
             List<RecordedEvent> levels = record("io.stave.LowDisk", () -> {
@@ -318,7 +318,7 @@ class JfrEventsTest {
 
     /** Forces and operations are many: what a recording takes of them by default are the slow ones. */
     @Test
-    void eventsAreDescribedAndThresholdsAreWhatThePagesSay() throws Exception {
+    void eventsHaveDescriptionsAndDocumentedThresholds() throws Exception {
         List<RecordedEvent> unused = record("io.stave.Open", () -> open().close());
         Set<EventType> types = Stream.of(
                         OpenEvent.class,
@@ -345,7 +345,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void nothingBeginsAndNothingIsAllocatedWhereNobodyRecords() {
+    void nothingIsAllocatedWithoutARecording() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long id = Thread.currentThread().getId();
         assertNull(JfrEvents.beginOperation());
@@ -364,7 +364,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void classThatIsNotThereIsNotPresent() {
+    void isPresentIsFalseForMissingClass() {
         assertTrue(JfrEvents.isPresent("jdk.jfr.Event"));
         assertFalse(JfrEvents.isPresent("jdk.jfr.NoSuchClass"));
     }

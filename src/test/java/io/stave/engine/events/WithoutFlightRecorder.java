@@ -4,7 +4,10 @@ import io.stave.Stave;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** A program that uses a store while nobody records, perhaps on a Java that has no more than the library needs. */
+/**
+ * A child program that uses a store without a JFR recording, optionally on a runtime with only the modules that the
+ * library requires.
+ */
 final class WithoutFlightRecorder {
 
     private WithoutFlightRecorder() {}

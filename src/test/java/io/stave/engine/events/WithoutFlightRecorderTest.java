@@ -14,20 +14,20 @@ import org.agrona.CloseHelper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nobody records: that costs nothing, and Java may come without the module of the flight recorder. */
+/** Tests that JFR support costs nothing without a recording, and that the JFR module is optional. */
 class WithoutFlightRecorderTest {
 
     @TempDir
     Path directory;
 
     @Test
-    void storeWorksWhereTheModuleIsMissing() throws Exception {
+    void storeWorksWithoutTheJfrModule() throws Exception {
         assertEquals(List.of("key true false", "key true false"), run("--limit-modules", "java.base,jdk.unsupported"));
     }
 
     /** To register them takes a quarter of the first open of a process. */
     @Test
-    void eventsAreNotRegisteredBeforeSomebodyRecords() throws Exception {
+    void eventsAreNotRegisteredUntilRecordingStarts() throws Exception {
         Path loaded = directory.resolve("loaded");
         assertEquals(List.of("key true true", "key true true"), run("-Xlog:class+load:file=" + loaded));
         List<String> classes = Files.readAllLines(loaded);

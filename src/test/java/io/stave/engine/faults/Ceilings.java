@@ -6,13 +6,13 @@ import io.stave.engine.segments.ManifestEditor;
 import java.lang.reflect.Field;
 
 /**
- * Brings an open store near its ceilings, as 16 million writes or 64 segments would. Reaches into private fields, for
- * nothing in the store should allow it; what is skipped counts as given out.
+ * Moves an open store close to its sequence and segment id ceilings, as 16 million writes or 64 segments would. Uses
+ * private fields, because the store should offer no way to do this. Skipped numbers count as issued.
  */
 public final class Ceilings {
 
     /** So many are left below the ceiling. */
-    private static final int LEFT = 2;
+    private static final int HEADROOM = 2;
 
     private Ceilings() {}
 
@@ -20,14 +20,14 @@ public final class Ceilings {
     public static void skipVersions(Stave store) {
         StoreComponents components = (StoreComponents) get(store, "components");
         ManifestEditor manifestEditor = (ManifestEditor) get(components, "manifestEditor");
-        set(components.writeQueue, "nextSequence", manifestEditor.sequenceCeiling() - LEFT + 1);
+        set(components.writeQueue, "nextSequence", manifestEditor.sequenceCeiling() - HEADROOM + 1);
     }
 
     /** The next segment id is one of the last few below the ceiling. */
     public static void skipSegmentIds(Stave store) {
         Object manifestEditor = get(get(store, "components"), "manifestEditor");
         long next = (long) get(manifestEditor, "nextSegmentId");
-        set(manifestEditor, "nextSegmentId", next + ManifestEditor.SEGMENT_ID_BLOCK - 1 - LEFT);
+        set(manifestEditor, "nextSegmentId", next + ManifestEditor.SEGMENT_ID_BLOCK - 1 - HEADROOM);
     }
 
     private static Object get(Object owner, String name) {

@@ -9,9 +9,9 @@ import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.model.Held;
 import io.stave.engine.model.History;
 import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.time.Instant;
@@ -20,11 +20,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What is on the disk before something fails, and what it holds.
+ * The files and expected content of a store before a fault is injected.
  *
- * @param now what the clock shows
+ * @param now the clock time
  */
-record FaultImage(SimulatedDirectory files, Map<Integer, Held> contents, long now) {
+record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, long now) {
 
     static final Options OPTIONS = Options.defaults()
             .segmentLength(4096)
@@ -63,7 +63,7 @@ record FaultImage(SimulatedDirectory files, Map<Integer, Held> contents, long no
         if (kind == Kind.FULL) {
             directory.capacity(FULL_DISK);
         }
-        TreeMap<Integer, Held> contents = new TreeMap<>();
+        TreeMap<Integer, ModelValue> contents = new TreeMap<>();
         if (kind == Kind.EMPTY) {
             return new FaultImage(directory, contents, BEGINNING);
         }
@@ -80,10 +80,10 @@ record FaultImage(SimulatedDirectory files, Map<Integer, Held> contents, long no
         return new FaultImage(left, contents, clock.millis());
     }
 
-    private static void put(Stave store, int key, byte[] value, long expiry, Map<Integer, Held> contents) {
+    private static void put(Stave store, int key, byte[] value, long expiry, Map<Integer, ModelValue> contents) {
         WriteOptions how = WriteOptions.defaults();
         long version = store.put(Keys.key(key), value, expiry == 0 ? how : how.expiry(Instant.ofEpochMilli(expiry)));
-        contents.put(key, new Held(version, value, expiry));
+        contents.put(key, new ModelValue(version, value, expiry));
     }
 
     private static SimulatedDirectory left(SimulatedDirectory directory, Stave store, Kind kind) throws IOException {
@@ -119,7 +119,7 @@ record FaultImage(SimulatedDirectory files, Map<Integer, Held> contents, long no
         contents.entrySet().stream()
                 .sorted(Comparator.comparingLong(entry -> entry.getValue().version()))
                 .forEach(entry -> {
-                    Held held = entry.getValue();
+                    ModelValue held = entry.getValue();
                     history.applied(entry.getKey(), held.value(), held.expiry(), held.version());
                 });
         history.allDurable();

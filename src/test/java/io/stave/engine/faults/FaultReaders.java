@@ -11,8 +11,8 @@ import io.stave.Stave;
 import io.stave.StoreIOException;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.model.Held;
 import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.support.TestClock;
 import java.time.Instant;
@@ -25,13 +25,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot, and a reader beside the writer, while an operation fails: they show what they have shown, or say that
- * they cannot.
+ * A snapshot and a read-only store that are open during a fault. Each must keep returning the same data or report an
+ * error.
  */
 final class FaultReaders {
 
     /** A walk that has failed so often will not get any further. */
-    private static final int MOST_FAILURES = 2;
+    private static final int MAX_FAILURES = 2;
 
     private final SimulatedDirectory directory;
     private final TestClock clock;
@@ -40,13 +40,13 @@ final class FaultReaders {
     private final Predicate<Runnable> attempt;
 
     private @Nullable Snapshot snapshot;
-    private Map<Integer, Held> moment = Map.of();
+    private Map<Integer, ModelValue> moment = Map.of();
 
     private @Nullable ReadOnlyStave reader;
-    private Map<Integer, Held> shown = Map.of();
+    private Map<Integer, ModelValue> shown = Map.of();
 
     /** What the store showed, one state after the other. */
-    private final List<Map<Integer, Held>> states = new ArrayList<>();
+    private final List<Map<Integer, ModelValue>> states = new ArrayList<>();
 
     FaultReaders(SimulatedDirectory directory, TestClock clock, Predicate<Runnable> attempt) {
         this.directory = directory;
@@ -55,11 +55,11 @@ final class FaultReaders {
     }
 
     /** The store shows this now. */
-    void showsMoment(Map<Integer, Held> contents) {
+    void showsMoment(Map<Integer, ModelValue> contents) {
         states.add(contents);
     }
 
-    void snapshot(Stave store, Map<Integer, Held> contents) {
+    void snapshot(Stave store, Map<Integer, ModelValue> contents) {
         moment = contents;
         boolean unused = attempt.test(() -> snapshot = store.snapshot());
     }
@@ -70,7 +70,7 @@ final class FaultReaders {
         if (walked == null) {
             return;
         }
-        Map<Integer, Held> found = new TreeMap<>();
+        Map<Integer, ModelValue> found = new TreeMap<>();
         int failures = 0;
         try (Cursor<Entry> cursor = walked.entries()) {
             for (boolean more = true; more; ) {
@@ -78,12 +78,12 @@ final class FaultReaders {
                     more = cursor.hasNext();
                     if (more) {
                         Entry entry = cursor.next();
-                        Held before = found.put(number(entry.key()), held(entry));
+                        ModelValue before = found.put(number(entry.key()), held(entry));
                         assertEquals(null, before, "shown twice");
                     }
                 } catch (StoreIOException e) {
                     assertTrue(directory.failures() > 0, () -> "failed by itself: " + e);
-                    if (++failures == MOST_FAILURES) {
+                    if (++failures == MAX_FAILURES) {
                         return;
                     }
                 }
@@ -111,13 +111,13 @@ final class FaultReaders {
     }
 
     /** A refresh goes forward or, if it fails, nowhere. */
-    void refresh(Map<Integer, Held> contents) {
+    void refresh(Map<Integer, ModelValue> contents) {
         ReadOnlyStave open = reader;
         if (open == null) {
             return;
         }
         boolean refreshed = attempt.test(open::refresh);
-        Map<Integer, Held> now = contents(open);
+        Map<Integer, ModelValue> now = contents(open);
         if (refreshed) {
             assertTrue(states.lastIndexOf(now) >= states.indexOf(shown), () -> "the reader shows " + now);
             shown = now;
@@ -139,8 +139,8 @@ final class FaultReaders {
         closeReader();
     }
 
-    private static Map<Integer, Held> contents(ReadOnlyStave reader) {
-        Map<Integer, Held> contents = new TreeMap<>();
+    private static Map<Integer, ModelValue> contents(ReadOnlyStave reader) {
+        Map<Integer, ModelValue> contents = new TreeMap<>();
         for (int i = 0; i < Keys.COUNT; i++) {
             Entry entry = reader.getEntry(Keys.key(i));
             if (entry != null) {
@@ -150,9 +150,9 @@ final class FaultReaders {
         return contents;
     }
 
-    private static Held held(Entry entry) {
+    private static ModelValue held(Entry entry) {
         Instant expiry = entry.expiry();
-        return new Held(entry.version(), entry.value(), expiry == null ? 0 : expiry.toEpochMilli());
+        return new ModelValue(entry.version(), entry.value(), expiry == null ? 0 : expiry.toEpochMilli());
     }
 
     private static int number(byte[] key) {

@@ -18,10 +18,10 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.model.Held;
 import io.stave.engine.model.History;
 import io.stave.engine.model.History.Change;
 import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.TestClock;
 import java.nio.ByteBuffer;
@@ -33,24 +33,27 @@ import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** One life of a store in which one operation fails, or all from one on; and what must hold in it all the same (I8). */
+/**
+ * One run of a store in which one file operation fails, or all from that one on, with the checks that must still pass
+ * (I8).
+ */
 final class FaultRun {
 
     /** More than a disk that is nearly full takes. */
-    private static final int MOST_PUTS = 30;
+    private static final int MAX_PUTS = 30;
 
     /** No file takes less. */
-    private static final long A_BLOCK = 4096;
+    private static final long BLOCK_SIZE = 4096;
 
     /** Room for everything. */
-    private static final long ROOMY = 1L << 40;
+    private static final long AMPLE_CAPACITY = 1L << 40;
 
     private static final int[] BATCH_KEYS = {1, 2, 3, 1, 8};
 
     private final SimulatedDirectory directory;
     private final TestClock clock;
     private final History history;
-    private final FaultDeed deed;
+    private final FaultScenario deed;
     private final int k;
     private final Fault fault;
     private final boolean everAfter;
@@ -65,7 +68,7 @@ final class FaultRun {
     /** Somebody was told that the store has stopped. */
     private boolean stopped;
 
-    FaultRun(FaultImage image, FaultDeed deed, int k, Fault fault, boolean everAfter) {
+    FaultRun(FaultImage image, FaultScenario deed, int k, Fault fault, boolean everAfter) {
         this.directory = image.files().afterCrash(CrashState.everything());
         this.clock = new TestClock(image.now());
         this.history = image.history(clock);
@@ -211,7 +214,7 @@ final class FaultRun {
 
     /** The key expires after so many milliseconds, or never if that is 0. */
     void setExpiry(int key, int life) {
-        Held held = history.now().get(key);
+        ModelValue held = history.now().get(key);
         if (held != null) {
             long expiry = life == 0 ? 0 : clock.millis() + life;
             Instant when = life == 0 ? null : Instant.ofEpochMilli(expiry);
@@ -258,7 +261,7 @@ final class FaultRun {
     /** Puts until one is refused, or as many as the disk can never take. */
     void fill(int length) {
         int key = 0;
-        while (key < MOST_PUTS && put(key % 6, length)) {
+        while (key < MAX_PUTS && put(key % 6, length)) {
             key++;
         }
     }
@@ -334,7 +337,7 @@ final class FaultRun {
 
     /** What was acknowledged can be read, and what failed cannot. */
     private void shows() {
-        Map<Integer, Held> contents = contents();
+        Map<Integer, ModelValue> contents = contents();
         if (contents != null) {
             assertEquals(history.now(), contents);
             readers.showsMoment(history.now());
@@ -342,7 +345,7 @@ final class FaultRun {
     }
 
     /** What the store shows; null if what it shows from blobs, which are files, cannot be read for good. */
-    private @Nullable Map<Integer, Held> contents() {
+    private @Nullable Map<Integer, ModelValue> contents() {
         try {
             return StoreModel.contents(open());
         } catch (StoreIOException e) {
@@ -356,7 +359,7 @@ final class FaultRun {
     /** When nothing fails any more the store writes on, unless it has stopped: then it says so. */
     private void goesOnOrRefuses() {
         directory.heal();
-        directory.capacity(ROOMY);
+        directory.capacity(AMPLE_CAPACITY);
         durability = Durability.SYNC;
         byte[] value = nextValue(64);
         try {
@@ -384,9 +387,9 @@ final class FaultRun {
             assert recovered != null;
             return directory.afterCrash(state);
         } catch (StoreFullException e) {
-            assertTrue(first.free() < A_BLOCK, () -> first.free() + " bytes are free: " + e);
+            assertTrue(first.free() < BLOCK_SIZE, () -> first.free() + " bytes are free: " + e);
             SimulatedDirectory next = first.afterCrash(CrashState.everything());
-            next.capacity(ROOMY);
+            next.capacity(AMPLE_CAPACITY);
             return next;
         }
     }
@@ -396,7 +399,7 @@ final class FaultRun {
         History known = history.copy();
         try (Stave recovered = Engine.open(after, FaultImage.OPTIONS.clock(clock), true)) {
             known.recovered(StoreModel.contents(recovered));
-            after.capacity(ROOMY);
+            after.capacity(AMPLE_CAPACITY);
             byte[] value = Keys.value(12345, 50);
             known.applied(7, value, recovered.put(Keys.key(7), value));
             recovered.merge();

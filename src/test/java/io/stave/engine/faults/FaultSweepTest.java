@@ -2,7 +2,7 @@ package io.stave.engine.faults;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.engine.io.Fault;
 import io.stave.engine.support.Silence;
 import java.io.IOException;
@@ -16,21 +16,21 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Fails file operation k, for every k until none is left to fail, in everything a store does (I8): reads go on, what
- * was acknowledged is there, what failed is not seen, the store lives on or refuses writes, closes without a leak, and
- * opens again after a crash.
+ * Fails the k-th file operation, for every k, in everything a store does (I8). Reads must keep working, acknowledged
+ * writes must be present and failed ones invisible. The store must continue or reject writes, close without leaks, and
+ * reopen after a crash.
  */
 @Tag("proof")
 class FaultSweepTest {
 
     /** From one operation that fails to the next. */
-    private static final int STEP = Proof.of(31, 1, 1);
+    private static final int STEP = TestDepth.of(31, 1, 1);
 
     private static long operations;
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @AfterAll
@@ -40,7 +40,7 @@ class FaultSweepTest {
 
     static List<Arguments> sweeps() {
         List<Arguments> sweeps = new ArrayList<>();
-        for (FaultDeed deed : FaultDeed.values()) {
+        for (FaultScenario deed : FaultScenario.values()) {
             for (Fault fault : List.of(Fault.EIO, Fault.EIO_LATE, Fault.ENOSPC, Fault.SHORT_WRITE)) {
                 if (deed.onlyReads() && fault != Fault.EIO) {
                     continue;
@@ -51,13 +51,13 @@ class FaultSweepTest {
                 }
             }
         }
-        return Proof.some(sweeps, 3);
+        return TestDepth.some(sweeps, 3);
     }
 
     @ParameterizedTest(name = "{0}, {1}, ever after: {2}")
     @MethodSource("sweeps")
-    void storeOutlivesTheFailureOfAnyOperation(Object deed, Fault fault, boolean everAfter) throws IOException {
-        FaultDeed does = (FaultDeed) deed;
+    void storeSurvivesFailureOfAnyFileOperation(Object deed, Fault fault, boolean everAfter) throws IOException {
+        FaultScenario does = (FaultScenario) deed;
         FaultImage image = FaultImage.of(does.image());
         long failures;
         int k = 1;

@@ -3,7 +3,7 @@ package io.stave.engine.io;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A file that is an array, for tests that read what they have just damaged. */
+/** A file backed by a byte array, for tests that corrupt bytes and read them back. */
 public final class BytesFile implements ReadableFile {
 
     private final String name;

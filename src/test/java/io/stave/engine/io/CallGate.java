@@ -4,8 +4,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every call to a simulated directory passes: is it open, has it crashed, is this a call that shall fail? Guarded
- * by it.
+ * Checks each call to a simulated directory: whether it is open, whether it has crashed, and whether the call is set to
+ * fail. Guarded by the directory's lock.
  */
 final class CallGate {
     private final FaultPlan faults = new FaultPlan();

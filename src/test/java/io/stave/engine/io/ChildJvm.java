@@ -11,11 +11,9 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/**
- * Another Java process, that runs {@link IoProgram} as a rule, on this Java or another one that is installed beside it.
- */
+/** Runs a child JVM, usually with {@link IoProgram}, on the current JDK or another installed one. */
 public final class ChildJvm {
-    private static final long PATIENCE_SECONDS = 600;
+    private static final long TIMEOUT_SECONDS = 600;
 
     /** How it ended and all it printed. */
     public record Outcome(int exit, String out, String err) {}
@@ -75,7 +73,7 @@ public final class ChildJvm {
             // Java would print them.
             builder.environment().keySet().removeAll(List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS"));
             Process process = builder.start();
-            if (!process.waitFor(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+            if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly().waitFor();
                 throw new AssertionError("still running: " + command + "\n" + Files.readString(err));
             }

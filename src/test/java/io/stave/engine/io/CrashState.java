@@ -4,11 +4,10 @@ import java.util.BitSet;
 import java.util.function.IntFunction;
 
 /**
- * What a crash leaves of the operations that were not forced: a choice for each of them. Print it to be able to do it
- * again: the name holds all that made the choice.
+ * Decides, for each unsynced operation, how much of it survives a crash. The string form contains everything needed to
+ * reproduce the state.
  *
- * <p>Forced operations are not asked about. Operations on names are not torn: they happened or they did not, each on
- * its own.
+ * <p>Synced operations always survive. Directory operations are never torn: each one independently happened or did not.
  */
 public interface CrashState {
 

@@ -7,7 +7,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads what a {@link CrashState} prints. */
+/** Parses the string form of a {@link CrashState}. */
 final class CrashStateName {
 
     private static final String SET = "\\{([0-9, ]*)\\}";

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 
-/** The crash states worth trying at one point. */
+/** Generates the crash states worth testing at one point. */
 public final class CrashStates {
 
     /** Up to so many operations not forced, every subset of them is tried. */

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** What the simulation lets a crash take back, and what not. */
+/** Tests what a simulated crash may and may not undo. */
 class CrashTest {
     private final SimulatedDirectory disk = new SimulatedDirectory();
 
@@ -47,7 +47,7 @@ class CrashTest {
     // ---- names and bytes become durable apart
 
     @Test
-    void forcedBytesWithoutANameAreLost() throws IOException {
+    void syncedFileIsLostWithoutDirectorySync() throws IOException {
         try (WritableFile file = disk.create("a")) {
             write(file, "x", 0);
             file.force();
@@ -57,7 +57,7 @@ class CrashTest {
     }
 
     @Test
-    void forcedNameWithoutForcedBytesIsEmpty() throws IOException {
+    void unsyncedFileWithSyncedNameIsEmpty() throws IOException {
         try (WritableFile file = disk.create("a")) {
             write(file, "x", 0);
         }
@@ -66,7 +66,7 @@ class CrashTest {
     }
 
     @Test
-    void renamedFileThatWasNotForcedMayBeEmpty() throws IOException {
+    void renamedUnsyncedFileMayBeEmpty() throws IOException {
         durable("MANIFEST", "old").close();
         try (WritableFile file = disk.create("MANIFEST.tmp")) {
             write(file, "new", 0);
@@ -80,7 +80,7 @@ class CrashTest {
     }
 
     @Test
-    void renameIsTakenBackUntilNamesAreForced() throws IOException {
+    void renameIsUndoneUnlessDirectoryIsSynced() throws IOException {
         durable("a", "a").close();
         disk.rename("a", "b");
         assertEquals(List.of("a"), disk.afterCrash(CrashState.syncedOnly()).list());
@@ -100,7 +100,7 @@ class CrashTest {
     }
 
     @Test
-    void deletedFileComesBackWithWhatWasForced() throws IOException {
+    void undoneDeleteRestoresOnlySyncedBytes() throws IOException {
         WritableFile file = durable("a", "forced");
         write(file, "-more", 6);
         disk.delete("a");
@@ -110,7 +110,7 @@ class CrashTest {
     }
 
     @Test
-    void newFileOfAnOldNameIsOneOrTheOther() throws IOException {
+    void recreatedFileIsEitherOldOrNew() throws IOException {
         durable("a", "old").close();
         disk.delete("a");
         try (WritableFile file = disk.create("a")) {
@@ -123,7 +123,7 @@ class CrashTest {
     }
 
     @Test
-    void filesThatNoCrashBringsBackNeedNoDecision() throws IOException {
+    void durablyDeletedFileHasNoUnsyncedOperations() throws IOException {
         WritableFile file = durable("a", "old");
         write(file, "new", 0);
         disk.delete("a");
@@ -135,7 +135,7 @@ class CrashTest {
     }
 
     @Test
-    void truncationIsForced() throws IOException {
+    void truncationIsDurable() throws IOException {
         WritableFile file = durable("a", "0123456789");
         write(file, "abc", 10);
         disk.truncate("a", 4);
@@ -164,7 +164,7 @@ class CrashTest {
     }
 
     @Test
-    void lostAppendLeavesZerosBelowAKeptOne() throws IOException {
+    void lostAppendLeavesZerosBeforeASurvivingOne() throws IOException {
         WritableFile file = durable("a", "");
         write(file, "AA", 0);
         write(file, "BB", 2);
@@ -188,7 +188,7 @@ class CrashTest {
     }
 
     @Test
-    void sectorsSurviveEachOnItsOwn() throws IOException {
+    void sectorsSurviveIndependently() throws IOException {
         WritableFile file = durable("a", "");
         byte[] before = new byte[600];
         Arrays.fill(before, (byte) 1);
@@ -218,7 +218,7 @@ class CrashTest {
     }
 
     @Test
-    void randomStatesAreReproducibleAndManifold() throws IOException {
+    void randomStatesAreReproducibleAndDiverse() throws IOException {
         WritableFile file = durable("a", "");
         for (int i = 0; i < 8; i++) {
             byte[] bytes = new byte[700];
@@ -247,14 +247,14 @@ class CrashTest {
     }
 
     @Test
-    void statesPrintHowToGetThemAgain() {
+    void toStringDescribesTheState() {
         assertEquals("random 42", CrashState.random(42).toString());
         assertEquals("torn #7 at 3", CrashState.torn(7, 3).toString());
         assertEquals("subset {1, 4}", subset(1, 4).toString());
     }
 
     @Test
-    void whatAStatePrintsGivesItAgain() throws IOException {
+    void stateRoundTripsThroughItsStringForm() throws IOException {
         try (WritableFile file = durable("a", "durable")) {
             file.write(ByteBuffer.wrap(new byte[1500]), 3);
             write(file, "more", 1200);
@@ -281,7 +281,7 @@ class CrashTest {
     }
 
     @Test
-    void someSectorsHoldGarbageAndTheOthersWhatWasWritten() throws IOException {
+    void onlySelectedSectorsHoldGarbage() throws IOException {
         WritableFile file = durable("a", "");
         byte[] bytes = new byte[1600];
         Arrays.fill(bytes, (byte) 2);
@@ -301,7 +301,7 @@ class CrashTest {
     }
 
     @Test
-    void namesAndBytesSurviveEachOnTheirOwn() throws IOException {
+    void namesAndDataSurviveIndependently() throws IOException {
         WritableFile file = durable("a", "old");
         write(file, "new", 0);
         disk.rename("a", "b");
@@ -312,7 +312,7 @@ class CrashTest {
     // ---- the dead and the living
 
     @Test
-    void deadDirectoryRefusesChangesAndCanBeRead() throws IOException {
+    void crashedDirectoryIsReadableButRejectsWrites() throws IOException {
         WritableFile file = durable("a", "abc");
         Mapping mapping = disk.open("a").map(3);
         SimulatedDirectory after = disk.crash(CrashState.everything());
@@ -334,7 +334,7 @@ class CrashTest {
     }
 
     @Test
-    void survivorsAndTheDeadShareNothing() throws IOException {
+    void postCrashCopiesAreIndependent() throws IOException {
         WritableFile file = durable("a", "abc");
         SimulatedDirectory one = disk.afterCrash(CrashState.syncedOnly());
         SimulatedDirectory two = disk.afterCrash(CrashState.syncedOnly());
@@ -356,7 +356,7 @@ class CrashTest {
     }
 
     @Test
-    void diesBeforeTheChosenOperation() throws IOException {
+    void crashesBeforeTheChosenOperation() throws IOException {
         disk.dieAt(2);
         WritableFile file = disk.create("a");
         write(file, "x", 0);
@@ -368,7 +368,7 @@ class CrashTest {
     }
 
     @Test
-    void truncatingUnderAMappingIsABug() throws IOException {
+    void truncatingAMappedFileThrows() throws IOException {
         durable("a", "abc").close();
         Mapping mapping = disk.open("a").map(3);
         assertThrows(IllegalStateException.class, () -> disk.truncate("a", 2));
@@ -377,7 +377,7 @@ class CrashTest {
     }
 
     @Test
-    void damageIsDurableAndSeen() throws IOException {
+    void injectedCorruptionIsVisibleAndDurable() throws IOException {
         durable("a", "abc").close();
         disk.damage("a", "aXc".getBytes(UTF_8));
         disk.damage("new", "n".getBytes(UTF_8));
@@ -388,7 +388,7 @@ class CrashTest {
     }
 
     @Test
-    void logTellsWhatWasDone() throws IOException {
+    void logRecordsEveryOperation() throws IOException {
         WritableFile file = disk.create("a");
         write(file, "abc", 5);
         file.extend(20);

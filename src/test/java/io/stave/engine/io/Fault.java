@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** A way for a call to fail: which calls it befalls, and what they have done by then. */
+/** A failure mode: which calls it affects, and how much of their effect happens before they fail. */
 public final class Fault {
 
     /** The calls that can fail. */

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Which calls will fail. Guarded by the directory. */
+/** The schedule of injected faults. Guarded by the directory's lock. */
 final class FaultPlan {
 
     private static final class Planned {

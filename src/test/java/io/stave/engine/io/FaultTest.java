@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** How the simulation fails, and what is left then. */
+/** Tests fault injection in the simulated directory, and the state it leaves. */
 class FaultTest {
     private final SimulatedDirectory disk = new SimulatedDirectory();
 
@@ -32,7 +32,7 @@ class FaultTest {
     }
 
     @Test
-    void bytesOfAFailedForceAreNeverDurableAlthoughTheNextForceSucceeds() throws IOException {
+    void dataOfFailedFsyncIsLostEvenIfRetrySucceeds() throws IOException {
         WritableFile file = named("a");
         write(file, "AA", 0);
         disk.failAt(1, Fault.EIO.on(Fault.Call.FORCE));
@@ -47,7 +47,7 @@ class FaultTest {
     }
 
     @Test
-    void namesOfAFailedForceAreNeverDurable() throws IOException {
+    void entriesOfFailedDirectorySyncAreNeverDurable() throws IOException {
         named("a").close();
         disk.delete("a");
         disk.failAt(1, Fault.EIO.on(Fault.Call.FORCE_NAMES));
@@ -58,7 +58,7 @@ class FaultTest {
     }
 
     @Test
-    void lateFailureHasDoneItAll() throws IOException {
+    void lateFailureStillTakesEffect() throws IOException {
         WritableFile file = named("a");
         write(file, "A", 0);
         disk.failAt(1, Fault.EIO_LATE);
@@ -73,7 +73,7 @@ class FaultTest {
     }
 
     @Test
-    void errorHasDoneNothing() throws IOException {
+    void earlyFailureHasNoEffect() throws IOException {
         WritableFile file = named("a");
         disk.failFrom(1, Fault.EIO);
         assertThrows(IOException.class, () -> write(file, "A", 0));
@@ -94,7 +94,7 @@ class FaultTest {
     }
 
     @Test
-    void readersFailToo() throws IOException {
+    void readsCanFail() throws IOException {
         named("a").close();
         ReadableFile file = disk.open("a");
         disk.failFrom(1, Fault.EIO);
@@ -105,7 +105,7 @@ class FaultTest {
     }
 
     @Test
-    void fullDiskTakesHalfAWrite() throws IOException {
+    void fullDiskWritesHalfTheBytes() throws IOException {
         WritableFile file = named("a");
         disk.failAt(1, Fault.ENOSPC);
         NoSpaceException full = assertThrows(NoSpaceException.class, () -> write(file, "ABCD", 0));
@@ -117,7 +117,7 @@ class FaultTest {
     }
 
     @Test
-    void shortWriteTakesTheFirstBytes() throws IOException {
+    void shortWriteWritesAPrefix() throws IOException {
         WritableFile file = named("a");
         disk.failAt(2, Fault.shortWrite(3));
         write(file, "0123", 0);
@@ -127,7 +127,7 @@ class FaultTest {
     }
 
     @Test
-    void nthCallFailsOnceOrForGood() throws IOException {
+    void nthCallFailsOnceOrPermanently() throws IOException {
         disk.failAt(3, Fault.EIO.on(Fault.Call.EXISTS));
         disk.exists("a");
         disk.list(); // another call: not counted
@@ -144,7 +144,7 @@ class FaultTest {
     }
 
     @Test
-    void diskIsFullWhenItIsFull() throws IOException {
+    void capacityIsEnforced() throws IOException {
         disk.capacity(10);
         WritableFile file = named("a");
         write(file, "012345", 0);
@@ -164,7 +164,7 @@ class FaultTest {
     }
 
     @Test
-    void faultThatBefallsNoneOfTheCallsIsRefused() {
+    void faultThatMatchesNoCallIsRejected() {
         assertThrows(IllegalArgumentException.class, () -> Fault.ENOSPC.on(Fault.Call.FORCE));
         assertThrows(IllegalArgumentException.class, () -> disk.failAt(0, Fault.EIO));
     }

@@ -2,13 +2,10 @@ package io.stave.engine.io;
 
 import java.util.Arrays;
 
-/**
- * The bytes of a simulated file: sparse at the end, and shared between copies until one of them writes. Guarded by the
- * disk.
- */
+/** The content of a simulated file, with a sparse tail and copy-on-write sharing. Guarded by the directory's lock. */
 final class FileBytes {
     private static final byte[] NONE = new byte[0];
-    private static final int LEAST = 256;
+    private static final int MIN_CAPACITY = 256;
 
     /** Zeros from {@link #written} on, and beyond its end. */
     private byte[] array = NONE;
@@ -82,9 +79,9 @@ final class FileBytes {
     /** Makes the array ours alone and large enough. */
     private void own(int capacity) {
         if (capacity > array.length) {
-            boolean doubles = capacity > LEAST && capacity <= 1 << 29;
+            boolean doubles = capacity > MIN_CAPACITY && capacity <= 1 << 29;
             array = Arrays.copyOf(
-                    array, doubles ? Integer.highestOneBit(capacity - 1) << 1 : Math.max(LEAST, capacity));
+                    array, doubles ? Integer.highestOneBit(capacity - 1) << 1 : Math.max(MIN_CAPACITY, capacity));
         } else if (shared) {
             array = array.clone();
         }

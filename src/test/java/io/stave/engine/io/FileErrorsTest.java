@@ -16,14 +16,14 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever is refused by the file system is told why. */
+/** Tests that messages of file system errors include the reason. */
 class FileErrorsTest {
 
     @TempDir
     Path directory;
 
     @Test
-    void reasonIsGivenWhereTheExceptionHasNone() {
+    void reasonIsAddedIfTheExceptionHasNone() {
         assertEquals("a: no such file or directory", FileErrors.describe(new NoSuchFileException("a")));
         assertEquals("a: not a directory", FileErrors.describe(new NotDirectoryException("a")));
         assertEquals(
@@ -51,7 +51,7 @@ class FileErrorsTest {
     }
 
     @Test
-    void namingKeepsTheTypeAndDropsAPathThatNobodyKnows() {
+    void namedKeepsTheTypeAndReplacesTheProcPath() {
         Path file = Path.of("data/LOCK");
         IOException named = FileErrors.named(file, new NoSuchFileException("/proc/self/fd/7/LOCK"));
         assertInstanceOf(NoSuchFileException.class, named);

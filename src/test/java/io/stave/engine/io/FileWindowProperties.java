@@ -11,13 +11,13 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** Whatever is loaded, in whatever order, the window shows what is in the file. */
+/** Property tests: the window always matches the file, whichever ranges are loaded in whichever order. */
 class FileWindowProperties {
 
     private static final int MEBI = 1024 * 1024;
 
     @Property(tries = 100)
-    void anyRangeIsShownAsItIsInTheFile(
+    void anyLoadedRangeMatchesTheFile(
             @ForAll @IntRange(max = 3 * MEBI) int length,
             @ForAll @IntRange(max = 3 * MEBI) int limit,
             @ForAll Random random)
@@ -46,7 +46,7 @@ class FileWindowProperties {
     }
 
     @Example
-    void aFileThatBecameShorterIsNotShownBeyondItsEnd() throws IOException {
+    void loadFailsBeyondTheEndOfAShrunkFile() throws IOException {
         FileWindow window = new FileWindow();
         window.open(new BytesFile("f", new byte[100]), 1000);
         assertTrue(window.load(0, 100));
@@ -57,7 +57,7 @@ class FileWindowProperties {
     }
 
     @Example
-    void theNextFileShowsNothingOfTheLast() throws IOException {
+    void reusedWindowHoldsNoDataOfThePreviousFile() throws IOException {
         FileWindow window = new FileWindow();
         window.open(new BytesFile("f", new byte[] {1, 2, 3}), 3);
         assertTrue(window.load(0, 3));

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
-/** I13: an interrupt of the calling thread affects no call, and no call affects the interrupt. */
+/** Invariant I13: an interrupt of the calling thread affects no call, and no call changes the interrupt flag. */
 class InterruptTest {
     private static final int INTERRUPTS = 1_500;
     private static final byte[] BYTES = StoreDirectoryContract.random(20_000);
@@ -93,7 +93,7 @@ class InterruptTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> interruptedThreadDoesItsWorkAndStaysInterrupted() {
+    Stream<DynamicTest> callsSucceedAndKeepTheInterruptFlag() {
         return Stream.of("real", "simulated").flatMap(kind -> calls().entrySet().stream()
                 .map(call -> DynamicTest.dynamicTest(kind + ": " + call.getKey(), () -> {
                     Path own = path.resolve(kind + call.getKey().hashCode());
@@ -123,7 +123,7 @@ class InterruptTest {
      * is swallowed ends the test by its time limit.
      */
     @Test
-    void noInterruptHarmsACallAndNoneIsLost() throws Exception {
+    void concurrentInterruptsAreHarmlessAndNotLost() throws Exception {
         AtomicInteger sent = new AtomicInteger();
         AtomicInteger seen = new AtomicInteger();
         CompletableFuture<Void> done = new CompletableFuture<>();

@@ -11,7 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Collection;
 import java.util.List;
 
-/** What a {@link ChildJvm} does. Ends with 0 if it found all as it should be, and says so on its last line. */
+/** The program that a {@link ChildJvm} runs. If all its checks pass, it says so on its last line and exits with 0. */
 final class IoProgram {
     private static final int NEWER = 22;
     private static final Path MAPS = Path.of("/proc/self/maps");
@@ -179,7 +179,7 @@ final class IoProgram {
         checkMapped(true, "unmapped while lent");
         check(lent.get(0) == '2', "lent bytes are gone");
         refusesToLend(mapping);
-        mapping.giveBack();
+        mapping.endLoan();
         if (Runtime.version().feature() >= NEWER) {
             checkMapped(false, "still mapped although given back and released");
             refusesToRead(lent);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every {@link Mapping} keeps, of a file or of private memory. */
+/** Contract tests for every {@link Mapping}, whether of a file or of private memory. */
 abstract class MappingContract {
 
     protected StoreDirectory directory;
@@ -46,7 +46,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void mappingShowsTheFileLittleEndianAndReadOnly() throws IOException {
+    void fileMappingIsLittleEndianAndReadOnly() throws IOException {
         Mapping mapping = mapOf("0123456789");
         ByteBuffer buffer = mapping.buffer();
         assertEquals(ByteOrder.LITTLE_ENDIAN, buffer.order());
@@ -60,7 +60,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void mappingShowsLaterWritesWithinItsLength() throws IOException {
+    void mappingSeesLaterWritesWithinItsLength() throws IOException {
         try (WritableFile file = directory.create("a")) {
             file.extend(10_000);
             Mapping whole = map("a", 10_000);
@@ -80,7 +80,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void nobodyMapsWhatIsNotThere() throws IOException {
+    void mappingBeyondEndOfFileIsRejected() throws IOException {
         StoreDirectoryContract.create(directory, "a", new byte[4711]);
         try (ReadableFile file = directory.open("a")) {
             EOFException refused = assertThrows(EOFException.class, () -> file.map(4712));
@@ -115,7 +115,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void fileThatLostItsNameIsNotMapped() throws IOException {
+    void unlinkedFileCannotBeMapped() throws IOException {
         StoreDirectoryContract.create(directory, "a", "right".getBytes(UTF_8));
         StoreDirectoryContract.create(directory, "b", "wrong".getBytes(UTF_8));
         try (ReadableFile file = directory.open("a")) {
@@ -130,7 +130,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void lentPartIsReadOnlyBigEndianAndNoLarger() throws IOException {
+    void lentSliceIsReadOnlyBigEndianAndBounded() throws IOException {
         Mapping mapping = mapOf("0123456789");
         ByteBuffer lent = mapping.lend(2, 5);
         assertEquals(ByteOrder.BIG_ENDIAN, lent.order());
@@ -146,7 +146,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void releasedMappingRefuses() throws IOException {
+    void releasedMappingRejectsAccess() throws IOException {
         for (Mapping mapping : new Mapping[] {mapOf("0123456789"), directory.allocate(10)}) {
             mapping.release();
             mapping.release();
@@ -156,7 +156,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void whatIsLentIsThereUntilTheLastOneGivesItBack() throws IOException {
+    void releaseWaitsForAllLentSlices() throws IOException {
         Mapping mapping = mapOf("0123456789");
         ByteBuffer one = mapping.lend(0, 5);
         ByteBuffer two = mapping.lend(5, 5);
@@ -165,18 +165,18 @@ abstract class MappingContract {
         assertThrows(IllegalStateException.class, mapping::buffer);
         assertThrows(IllegalStateException.class, () -> mapping.lend(0, 1));
         assertEquals('4', one.get(4));
-        mapping.giveBack();
+        mapping.endLoan();
         assertEquals('9', two.get(4));
         mapping.release();
         assertEquals('9', two.get(4));
-        mapping.giveBack();
+        mapping.endLoan();
     }
 
     @Test
-    void givenBackAndReleasedIsReleased() throws IOException {
+    void releaseTakesEffectIfNoSliceIsLent() throws IOException {
         Mapping mapping = mapOf("0123456789");
         mapping.lend(0, 1);
-        mapping.giveBack();
+        mapping.endLoan();
         assertEquals('1', mapping.buffer().get(1));
         mapping.release();
         mapping.release();
@@ -213,14 +213,14 @@ abstract class MappingContract {
     }
 
     @Test
-    void allocationsHaveLimits() {
+    void invalidAllocationSizesAreRejected() {
         assertThrows(IllegalArgumentException.class, () -> directory.allocate(0));
         assertThrows(IllegalArgumentException.class, () -> directory.allocate(-1));
         assertThrows(IllegalArgumentException.class, () -> directory.allocate(1L << 31));
     }
 
     @Test
-    void allocatedMemoryTakesAtomicAccess() {
+    void allocatedMemorySupportsAtomicAccess() {
         // Java 22 and later forbid it on heap buffers: so must no implementation use them.
         Mapping memory = directory.allocate(64);
         var longs = java.lang.invoke.MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);

@@ -15,21 +15,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A full disk is recognised whatever language the process speaks. */
+/** Tests that a full disk is recognised in any locale. */
 class NoSpaceExceptionTest {
 
     private static final String GERMAN = "Auf dem Gerät ist kein Speicherplatz mehr verfügbar";
 
     @Test
-    void fullDiskIsRecognisedByWhatThisSystemSays() {
-        assertTrue(NoSpaceException.means(GERMAN, GERMAN));
-        assertTrue(NoSpaceException.means(NoSpaceException.NO_SPACE, GERMAN));
-        assertFalse(NoSpaceException.means("Eingabe-/Ausgabefehler", GERMAN));
-        assertFalse(NoSpaceException.means("Input/output error", null));
+    void fullDiskIsRecognisedByLocalisedMessage() {
+        assertTrue(NoSpaceException.isNoSpace(GERMAN, GERMAN));
+        assertTrue(NoSpaceException.isNoSpace(NoSpaceException.NO_SPACE, GERMAN));
+        assertFalse(NoSpaceException.isNoSpace("Eingabe-/Ausgabefehler", GERMAN));
+        assertFalse(NoSpaceException.isNoSpace("Input/output error", null));
     }
 
     @Test
-    void systemTellsItsTextByAFileThatIsAlwaysFull() throws IOException {
+    void localisedMessageIsLearnedFromDevFull() throws IOException {
         Path full = Path.of("/dev/full");
         assumeTrue(Files.exists(full), "there is no " + full);
         try (PositionalChannel channel = PositionalChannel.open(full, StandardOpenOption.WRITE)) {
@@ -50,7 +50,7 @@ class NoSpaceExceptionTest {
                 "ディスク使用量制限を超過しました",
                 "超出磁盘限额"
             })
-    void exceededQuotaIsAFullDisk(String reason) {
-        assertTrue(NoSpaceException.means(reason, null));
+    void exceededQuotaCountsAsFullDisk(String reason) {
+        assertTrue(NoSpaceException.isNoSpace(reason, null));
     }
 }

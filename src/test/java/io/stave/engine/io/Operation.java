@@ -3,8 +3,8 @@ package io.stave.engine.io;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing done to a {@link SimulatedDirectory} that a crash may take back, or that forbids it to. Ordered by its
- * index.
+ * An operation on a {@link SimulatedDirectory}: a change that a crash may undo, or a sync that makes changes durable.
+ * Ordered by index.
  */
 public final class Operation {
 

@@ -13,7 +13,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The calls in which a file is written are those that are good for the page cache. */
+/** Tests that writes are split into system calls that suit the page cache. */
 class PageCacheTest {
 
     private static final int KIB = 1024;
@@ -39,7 +39,7 @@ class PageCacheTest {
     }
 
     @Test
-    void aWriteIsDividedAtMultiplesOf64KiB() throws IOException {
+    void writeIsSplitAt64KiBBoundaries() throws IOException {
         assertEquals(List.of(100), calls(100, 0));
         assertEquals(List.of(64 * KIB), calls(64 * KIB, 64 * KIB));
         assertEquals(List.of(64 * KIB - 10, 11), calls(64 * KIB + 1, 10));
@@ -47,7 +47,7 @@ class PageCacheTest {
     }
 
     @Test
-    void justABlockIsWrittenAtOnceAndAnythingLongerInPieces() throws IOException {
+    void exactBlockIsOneCallAndLongerWritesAreSplit() throws IOException {
         assertEquals(List.of(2048 * KIB), calls(2048 * KIB, 0));
         assertEquals(List.of(2048 * KIB), calls(2048 * KIB, 4096 * KIB));
         assertEquals(Collections.nCopies(64, 64 * KIB), calls(4096 * KIB, 0));

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 
-/** Compares the examples in a format page with what the code writes, so that the page stays true. */
+/** Compares the examples in a format document with the bytes that the code writes. */
 public final class PageExample {
 
     private static final int LINE = 16;

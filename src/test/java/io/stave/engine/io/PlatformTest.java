@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** I12: what the file-system seam does on every Java without a flag and without a word. */
+/** Invariant I12: the file system layer works on every Java version without JVM flags and without warnings. */
 class PlatformTest {
     private static final int ARENAS = 22;
 
@@ -50,7 +50,7 @@ class PlatformTest {
     /** A store into a mapping does not say that it failed. */
     @ParameterizedTest
     @ValueSource(strings = {"this", "newest"})
-    void whatIsStoredWhereTheRoomIsGoneIsWritten(String which) throws Exception {
+    void mappedWriteFallsBackToWriteIfSpaceIsLost(String which) throws Exception {
         ChildJvm.Outcome outcome = ChildJvm.run(java(which), List.of(), "lost-room", path.toString());
         assertEquals("", outcome.err());
         assertEquals(0, outcome.exit());
@@ -59,7 +59,7 @@ class PlatformTest {
 
     /** A hole on a full tmpfs is a SIGBUS: so memory is never made of one. */
     @Test
-    void memoryOnATmpfsThatIsTooSmallIsAnExceptionAndNoFault() throws Exception {
+    void fullTmpfsCausesExceptionInsteadOfSigbus() throws Exception {
         String mount = "mount -t tmpfs -o size=1m tmpfs " + path + " 2>/dev/null || exit 77; ";
         List<String> java = ChildJvm.command(ChildJvm.thisJava(), List.of(), "small-disk", path.toString());
         List<String> command =

@@ -22,8 +22,8 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 
 /**
- * The real file system, with somebody who knows what a power cut would take: bytes of files that were not forced, and
- * names of directories that were not. For code that uses {@link Files} and {@link FileChannel}.
+ * Wraps the real file system and tracks what a power loss would discard: unsynced file data and unsynced directory
+ * entries. For code that uses {@link Files} and {@link FileChannel}.
  */
 public final class PowerCut extends WatchedFileSystem {
 

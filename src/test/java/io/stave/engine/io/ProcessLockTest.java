@@ -27,7 +27,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A lock holds against other processes, and nothing that is tried in this one loses it. */
+/**
+ * Tests that the lock excludes other processes, and that no lock attempt within this process releases it by accident.
+ */
 class ProcessLockTest {
     private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
 
@@ -42,7 +44,7 @@ class ProcessLockTest {
     }
 
     @Test
-    void lockOfAnotherProcessRefusesUntilItEnds() throws Exception {
+    void lockOfAnotherProcessBlocksUntilItExits() throws Exception {
         Process holder = new ProcessBuilder(ChildJvm.command(ChildJvm.thisJava(), List.of(), "hold", path.toString()))
                 .redirectErrorStream(true)
                 .start();
@@ -60,7 +62,7 @@ class ProcessLockTest {
     }
 
     @Test
-    void lockOfAKilledProcessIsFree() throws Exception {
+    void lockOfAKilledProcessIsReleased() throws Exception {
         Process holder = new ProcessBuilder(ChildJvm.command(ChildJvm.thisJava(), List.of(), "hold", path.toString()))
                 .redirectErrorStream(true)
                 .start();
@@ -77,7 +79,7 @@ class ProcessLockTest {
     }
 
     @Test
-    void refusedAttemptsInThisProcessDoNotLoseTheLock() throws Exception {
+    void failedAttemptsInThisProcessKeepTheLock() throws Exception {
         Path link = Files.createTempDirectory("link").resolve("store");
         Files.createSymbolicLink(link, path);
         try (StoreDirectory directory = RealDirectory.open(path);
@@ -98,7 +100,7 @@ class ProcessLockTest {
 
     /** Closing any descriptor of the file drops the lock: so there is one and no other. */
     @Test
-    void lockFileIsOpenOnceHoweverOftenItIsTried() throws IOException {
+    void repeatedAttemptsOpenTheLockFileOnce() throws IOException {
         assumeTrue(Files.isDirectory(DESCRIPTORS), "there is no " + DESCRIPTORS);
         try (StoreDirectory directory = RealDirectory.open(path)) {
             Closeable stale = directory.tryLock("LOCK");
@@ -116,7 +118,7 @@ class ProcessLockTest {
 
     /** As a backup does that copies the directory from within the process. */
     @Test
-    void lockThatOtherCodeHasDroppedIsTakenAgain() throws Exception {
+    void lockDroppedByOtherCodeIsReacquired() throws Exception {
         try (StoreDirectory directory = RealDirectory.open(path);
                 Closeable lock = directory.tryLock("LOCK")) {
             assertNotNull(lock);
@@ -129,7 +131,7 @@ class ProcessLockTest {
 
     /** Whoever tries the lock has a part of it for an instant, and is not to be taken for its new owner. */
     @Test
-    void interruptedThreadKeepsTheLockWhileSomebodyTriesIt() throws Exception {
+    void interruptedThreadKeepsTheLockUnderContention() throws Exception {
         AtomicBoolean tried = new AtomicBoolean();
         try (StoreDirectory directory = RealDirectory.open(path);
                 Closeable lock = directory.tryLock("LOCK")) {
@@ -164,7 +166,7 @@ class ProcessLockTest {
     }
 
     @Test
-    void deletedLockFileIsMadeAgain() throws Exception {
+    void deletedLockFileIsRecreated() throws Exception {
         try (StoreDirectory directory = RealDirectory.open(path);
                 Closeable lock = directory.tryLock("LOCK")) {
             assertNotNull(lock);
@@ -177,7 +179,7 @@ class ProcessLockTest {
     }
 
     @Test
-    void whoeverHasLostTheLockToAnotherProcessChangesNothing() throws Exception {
+    void writesAreRejectedAfterTheLockIsLost() throws Exception {
         try (StoreDirectory directory = RealDirectory.open(path);
                 Closeable lock = directory.tryLock("LOCK")) {
             assertNotNull(lock);
@@ -211,7 +213,7 @@ class ProcessLockTest {
 
     /** Another copy of the library, as another web application in the same JVM would have it. */
     @Test
-    void attemptsOfAnotherClassLoaderDoNotLoseTheLock() throws Exception {
+    void attemptsFromAnotherClassLoaderKeepTheLock() throws Exception {
         URL[] classes = {Path.of(ClassPaths.of(RealDirectory.class)).toUri().toURL()};
         try (URLClassLoader loader = new URLClassLoader(classes, ClassLoader.getPlatformClassLoader());
                 StoreDirectory directory = RealDirectory.open(path)) {
@@ -241,7 +243,7 @@ class ProcessLockTest {
     }
 
     @Test
-    void lockFileThatCannotBeOpenedIsNamed() throws IOException {
+    void errorNamesTheUnopenableLockFile() throws IOException {
         Files.createDirectory(path.resolve("LOCK"));
         try (StoreDirectory directory = RealDirectory.open(path)) {
             IOException failure = assertThrows(IOException.class, () -> directory.tryLock("LOCK"));

@@ -3,29 +3,29 @@ package io.stave.engine.io;
 import java.util.function.IntPredicate;
 
 /**
- * A crash state drawn by a seed. The seed first draws a manner, so that the rare shapes are not drowned by the common
- * one:
+ * A crash state derived from a seed. The seed first picks one of these strategies, so that rare patterns are not
+ * swamped by the common one:
  *
  * <ul>
- *   <li>each operation on its own, kept with a probability that is drawn too;
- *   <li>a prefix, its last write torn at any byte;
- *   <li>as a page cache does it: each sector was written back at some moment, so it shows the operations up to that
- *       moment, every sector has a moment of its own, and so has the length;
- *   <li>each operation on its own, whole, dropped, torn, without its bytes, or with some of its sectors;
- *   <li>all but one, or only one.
+ *   <li>each operation survives independently, with a random probability;
+ *   <li>a prefix survives, with its last write torn at any byte;
+ *   <li>like a page cache: each sector, and the file length, was written back at its own point in time and reflects the
+ *       operations up to then;
+ *   <li>each operation independently is complete, dropped, torn, without its data, or with only some of its sectors;
+ *   <li>all operations but one survive, or only one.
  * </ul>
  *
- * <p>Choices are hashes and not a sequence of draws: they do not depend on the order in which they are asked for.
+ * <p>Decisions are hashes rather than successive random numbers, so they do not depend on the order of the queries.
  */
 final class RandomCrashState implements CrashState {
-    private static final int MANNERS = 6;
+    private static final int STRATEGIES = 6;
 
     private final long seed;
     private final int manner;
 
     RandomCrashState(long seed) {
         this.seed = seed;
-        this.manner = below(MANNERS, 0, 0);
+        this.manner = below(STRATEGIES, 0, 0);
     }
 
     @Override

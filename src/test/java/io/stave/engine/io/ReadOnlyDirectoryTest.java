@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A directory in which nothing is changed, not even by mistake. */
+/** Tests that a read-only directory never modifies anything, even by accident. */
 class ReadOnlyDirectoryTest {
 
     @TempDir
@@ -43,7 +43,7 @@ class ReadOnlyDirectoryTest {
     }
 
     @Test
-    void whatWouldChangeSomethingIsRefused() throws IOException {
+    void modificationsAreRejected() throws IOException {
         try (StoreDirectory directory = ReadOnlyDirectory.open(path)) {
             for (Executable change : List.<Executable>of(
                     () -> directory.create("other"),
@@ -60,7 +60,7 @@ class ReadOnlyDirectoryTest {
     }
 
     @Test
-    void memoryComesFromElsewhere() throws IOException {
+    void memoryIsAllocatedOutsideTheDirectory() throws IOException {
         Files.createFile(path.resolve("memory-1-1.tmp")); // a writer's leftover is a writer's business
         Object before = Files.getLastModifiedTime(path);
         try (StoreDirectory directory = ReadOnlyDirectory.open(path)) {
@@ -75,7 +75,7 @@ class ReadOnlyDirectoryTest {
 
     /** Such a name may be anybody's in a directory for temporary files. */
     @Test
-    void leftoversElsewhereAreLeftAlone() throws IOException {
+    void leftoverMemoryFilesAreNotDeleted() throws IOException {
         Path leftover = Files.createFile(path.resolve("memory-1-1.tmp"));
         try (MemoryFile memory = new MemoryFile(List.of(path))) {
             memory.allocate(4096).release();
@@ -84,7 +84,7 @@ class ReadOnlyDirectoryTest {
     }
 
     @Test
-    void directoryMustBeThere() {
+    void directoryMustExist() {
         Path none = path.resolve("none");
         assertThrows(NoSuchFileException.class, () -> ReadOnlyDirectory.open(none));
         assertFalse(Files.exists(none));
@@ -92,7 +92,7 @@ class ReadOnlyDirectoryTest {
     }
 
     @Test
-    void closedDirectoryGivesNothing() throws IOException {
+    void closedDirectoryRejectsCalls() throws IOException {
         StoreDirectory directory = ReadOnlyDirectory.open(path);
         directory.close();
         directory.close();
@@ -101,7 +101,7 @@ class ReadOnlyDirectoryTest {
     }
 
     @Test
-    void mappedFileIsReadWhenItHasLostItsName() throws IOException {
+    void mappingStaysReadableAfterUnlink() throws IOException {
         try (StoreDirectory directory = RealDirectory.open(path)) {
             Mapping mapping;
             try (ReadableFile file = directory.open("file")) {

@@ -24,7 +24,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What only the real directory does. */
+/** Tests behaviour specific to the real file system directory. */
 class RealDirectoryTest {
     private static final Path ALWAYS_FULL = Path.of("/dev/full");
 
@@ -32,7 +32,7 @@ class RealDirectoryTest {
     Path path;
 
     @Test
-    void createMakesWhatIsMissingAndTakesWhatIsThere() throws IOException {
+    void createMakesMissingParentsAndIsIdempotent() throws IOException {
         Path deep = path.resolve("a/b/c");
         for (int i = 0; i < 2; i++) {
             try (StoreDirectory directory = RealDirectory.create(deep)) {
@@ -43,7 +43,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void whatIsNoDirectoryIsRefused() throws IOException {
+    void nonDirectoryIsRejected() throws IOException {
         Path file = Files.createFile(path.resolve("file"));
         assertThrows(NotDirectoryException.class, () -> RealDirectory.open(file));
         assertThrows(NoSuchFileException.class, () -> RealDirectory.open(path.resolve("missing")));
@@ -52,7 +52,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void directoriesAreListedToo() throws IOException {
+    void listIncludesSubdirectories() throws IOException {
         Files.createDirectory(path.resolve("quarantine"));
         try (StoreDirectory directory = RealDirectory.open(path)) {
             assertEquals(List.of("quarantine"), directory.list());
@@ -61,7 +61,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void fullDiskHasATypeAndNamesTheFile() throws IOException {
+    void fullDiskThrowsTypedExceptionNamingTheFile() throws IOException {
         assumeTrue(Files.exists(ALWAYS_FULL), "there is no " + ALWAYS_FULL);
         try (PositionalChannel channel = PositionalChannel.open(ALWAYS_FULL, StandardOpenOption.WRITE)) {
             NoSpaceException full =
@@ -71,7 +71,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void failedForceHasATypeOfItsOwn() throws IOException {
+    void failedFsyncThrowsTypedException() throws IOException {
         // A terminal or a null device cannot be forced: EINVAL stands for any failure.
         Path device = Path.of("/dev/null");
         assumeTrue(Files.exists(device), "there is no " + device);
@@ -83,7 +83,7 @@ class RealDirectoryTest {
 
     /** The JDK copies heap bytes into direct memory that it keeps for each thread, and direct memory is capped. */
     @Test
-    void largeHeapBuffersTakeLittleDirectMemory() throws Exception {
+    void largeHeapBuffersUseLittleDirectMemory() throws Exception {
         byte[] large = new byte[16 << 20];
         BufferPoolMXBean direct = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
                 .filter(pool -> pool.getName().equals("direct"))
@@ -106,7 +106,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void memoryHasNoNameAndLeftoversGo() throws IOException {
+    void memoryFilesAreUnlinkedAndLeftoversDeleted() throws IOException {
         Files.createFile(path.resolve("memory-1-1.tmp"));
         Path other = Files.createFile(path.resolve("MANIFEST.tmp"));
         try (StoreDirectory directory = RealDirectory.open(path)) {
@@ -118,7 +118,7 @@ class RealDirectoryTest {
 
     /** Else a disk that fails later takes the keydir with it: a page that is still the file's cannot be read then. */
     @Test
-    void memoryIsOursInEveryPageFromTheBeginning() throws IOException {
+    void allocatedPagesArePrivateFromTheStart() throws IOException {
         Path smaps = Path.of("/proc/self/smaps");
         assumeTrue(Files.exists(smaps), "there is no " + smaps);
         try (StoreDirectory directory = RealDirectory.open(path)) {
@@ -138,7 +138,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void directoryThatTakesNoFilesStillGivesMemory() throws IOException {
+    void allocateWorksIfDirectoryRejectsFiles() throws IOException {
         Path gone = path.resolve("gone");
         try (StoreDirectory directory = RealDirectory.create(gone)) {
             Files.delete(gone);
@@ -149,7 +149,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void memoryFromADiskInMemoryIsFilledFirst() throws IOException {
+    void tmpfsMemoryIsFilledUpFront() throws IOException {
         Path shm = Path.of("/dev/shm");
         assumeTrue(Files.isWritable(shm), "there is no " + shm);
         assumeTrue(Files.getFileStore(shm).type().equals("tmpfs"), shm + " is no tmpfs");
@@ -164,7 +164,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void threadsWriteAndReadOneFileTogether() throws Exception {
+    void threadsReadAndWriteOneFileConcurrently() throws Exception {
         int threads = 6;
         int blocks = 200;
         ExecutorService pool = Executors.newFixedThreadPool(threads);

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Each force that the seam promises reaches the operating system, on the right file and behind what it is for; one that
- * fails is not tried again, has a type of its own and names the file (I1, I8).
+ * Tests that every promised fsync reaches the OS, on the right file and after the writes it covers. A failed fsync is
+ * not retried, and throws a dedicated exception that names the file (I1, I8).
  */
 class RealForceTest {
 
@@ -41,7 +41,7 @@ class RealForceTest {
     }
 
     @Test
-    void forceOfAFileReachesTheFileAfterWhatWasWritten() throws IOException {
+    void fileFsyncFollowsItsWrites() throws IOException {
         try (StoreDirectory directory = RealDirectory.open(path);
                 WritableFile file = directory.create("a")) {
             file.write(ByteBuffer.allocate(10), 0);
@@ -56,7 +56,7 @@ class RealForceTest {
     }
 
     @Test
-    void fileThatIsCutOffIsForcedAfterTheCut() throws IOException {
+    void truncateIsFollowedByFsync() throws IOException {
         Files.write(real.resolve("a"), new byte[100]);
         try (StoreDirectory directory = RealDirectory.open(path)) {
             directory.truncate("a", 10);
@@ -66,7 +66,7 @@ class RealForceTest {
     }
 
     @Test
-    void forceOfTheNamesReachesTheDirectory() throws IOException {
+    void forceNamesSyncsTheDirectory() throws IOException {
         assumeNamesCanBeForced();
         try (StoreDirectory directory = RealDirectory.open(path)) {
             directory.forceNames();
@@ -75,7 +75,7 @@ class RealForceTest {
     }
 
     @Test
-    void nameOfEachNewDirectoryIsForcedBeforeTheNextIsMade() throws IOException {
+    void eachNewDirectoryIsSyncedBeforeTheNextIsCreated() throws IOException {
         assumeNamesCanBeForced();
         RealDirectory.create(path.resolve("a").resolve("b")).close();
         assertEquals(List.of("create a", "fsync store", "create b", "fsync a"), files.events());
@@ -83,7 +83,7 @@ class RealForceTest {
 
     /** Whoever made it may have died before forcing its name. */
     @Test
-    void nameOfADirectoryThatWasThereIsForced() throws IOException {
+    void parentOfExistingDirectoryIsSynced() throws IOException {
         assumeNamesCanBeForced();
         RealDirectory.create(path).close();
         assertEquals(List.of("fsync " + temporary.getFileName()), files.events());
@@ -91,7 +91,7 @@ class RealForceTest {
 
     /** It may be read-only, and refuse: the name of the volume is not in there. */
     @Test
-    void parentOfAMountedVolumeIsNotForced() throws IOException {
+    void parentOfMountPointIsNotSynced() throws IOException {
         Path volume = Path.of("/dev/shm");
         assumeTrue(
                 Files.isDirectory(volume)
@@ -103,14 +103,14 @@ class RealForceTest {
     }
 
     @Test
-    void parentThatMayNotBeReadIsNotForced() throws IOException {
+    void unreadableParentIsNotSynced() throws IOException {
         files.denyAccess(temporary);
         RealDirectory.create(path).close();
         assertEquals(List.of(), files.events());
     }
 
     @Test
-    void failedForceOfAFileIsFinalAndNamesIt() throws IOException {
+    void failedFileFsyncIsFinalAndNamesTheFile() throws IOException {
         try (StoreDirectory directory = RealDirectory.open(path);
                 WritableFile file = directory.create("a")) {
             assertFails(real.resolve("a"), file::force);
@@ -119,7 +119,7 @@ class RealForceTest {
     }
 
     @Test
-    void failedForceOfACutIsFinalAndNamesTheFile() throws IOException {
+    void failedTruncateFsyncIsFinalAndNamesTheFile() throws IOException {
         Files.write(real.resolve("a"), new byte[100]);
         try (StoreDirectory directory = RealDirectory.open(path)) {
             assertFails(real.resolve("a"), () -> directory.truncate("a", 10));
@@ -128,7 +128,7 @@ class RealForceTest {
     }
 
     @Test
-    void failedForceOfTheNamesIsFinalAndNamesTheDirectory() throws IOException {
+    void failedDirectoryFsyncIsFinalAndNamesIt() throws IOException {
         assumeNamesCanBeForced();
         try (StoreDirectory directory = RealDirectory.open(path)) {
             assertFails(real, directory::forceNames);
@@ -137,7 +137,7 @@ class RealForceTest {
     }
 
     @Test
-    void directoryWhoseNameCannotBeForcedIsNotOpened() {
+    void createFailsIfParentCannotBeSynced() {
         assumeNamesCanBeForced();
         assertFails(real, () -> RealDirectory.create(path.resolve("a").resolve("b")));
         assertEquals(List.of("create a", "fsync store"), files.events());
@@ -148,7 +148,7 @@ class RealForceTest {
     private void assertFails(Path forced, Executable deed) {
         files.failForce(forced);
         ForceFailedException failed = assertThrows(ForceFailedException.class, deed);
-        assertTrue(failed.getMessage().startsWith(forced + ": force failed: Input/output error"), failed::getMessage);
+        assertTrue(failed.getMessage().startsWith(forced + ": fsync failed: Input/output error"), failed::getMessage);
         assertTrue(failed.getCause() instanceof IOException, failed::toString);
     }
 }

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The contract of mappings, on the real file system. */
+/** Runs the mapping contract tests on the real file system. */
 class RealMappingTest extends MappingContract {
     @TempDir
     Path path;

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The contract, on the real file system. */
+/** Runs the directory contract tests on the real file system. */
 class RealStoreDirectoryTest extends StoreDirectoryContract {
     @TempDir
     Path path;

@@ -4,12 +4,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A walk through the history of a directory, one operation at a time: at each point it can crash in any way. The walk
- * does not disturb the directory it is taken from.
+ * Steps through the recorded operations of a directory, and can simulate any crash at each point. It does not affect
+ * the original directory.
  *
  * <pre>{@code
  * for (Replay replay = recorded.replay(); ; replay.step()) {
- *     SimulatedDirectory after = replay.afterCrash(state); // the operations before replay.point() were done
+ *     SimulatedDirectory after = replay.afterCrash(state); // the operations before replay.point() are complete
  *     ...
  *     if (!replay.hasNext()) break;
  * }

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** A replay stands at every point where the directory stood, and crashes there as it would have. */
+/** Tests that a replay reproduces the directory's state and crash behaviour at every point. */
 class ReplayTest {
     private static final int OPERATIONS = 120;
 
@@ -99,7 +99,7 @@ class ReplayTest {
     }
 
     @Test
-    void survivorOfACrashHasAHistoryOfItsOwn() throws IOException {
+    void postCrashDirectoryHasItsOwnHistory() throws IOException {
         try (WritableFile file = disk.create("a")) {
             file.write(ByteBuffer.wrap(new byte[] {1, 2}), 0);
         }
@@ -119,7 +119,7 @@ class ReplayTest {
     }
 
     @Test
-    void historyIsKeptFromTheBeginningOrNotAtAll() throws IOException {
+    void historyMustBeEnabledBeforeTheFirstOperation() throws IOException {
         SimulatedDirectory other = new SimulatedDirectory();
         assertThrows(IllegalStateException.class, other::replay);
         other.create("a").close();

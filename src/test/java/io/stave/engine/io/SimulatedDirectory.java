@@ -19,21 +19,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store directory in memory that can crash and fail: deterministic, quick, and as unkind as the contract of
+ * A fast, deterministic in-memory store directory that can crash and fail in every way the contract of
  * {@link StoreDirectory} allows.
  *
  * <pre>{@code
  * SimulatedDirectory disk = new SimulatedDirectory();
  * ... use it ...
- * SimulatedDirectory after = disk.crash(CrashState.random(seed)); // the old one is dead, the new one holds what survived
+ * SimulatedDirectory after = disk.crash(CrashState.random(seed)); // disk is now unusable; after holds what survived
  * }</pre>
  *
- * <p>Every change is an {@link Operation} of the {@link #log()}. {@link #crash} and {@link #afterCrash} decide about
- * each of the {@link #unsynced()} ones. {@link #dieAt} crashes at a chosen operation, {@link #replay()} walks through
- * all of them, {@link #failAt} and {@link #failFrom} let calls fail, {@link #capacity} fills the disk, {@link #leaks()}
- * tells what was not given back.
+ * <p>Every change is recorded as an {@link Operation} in the {@link #log()}. {@link #crash} and {@link #afterCrash}
+ * decide the fate of each {@link #unsynced()} operation. {@link #dieAt} crashes at a chosen operation,
+ * {@link #replay()} steps through all of them, {@link #failAt} and {@link #failFrom} inject errors, {@link #capacity}
+ * limits the disk size, and {@link #leaks()} lists unreleased resources.
  *
- * <p>The lock of the object guards all of it, {@link SimulatedDisk} included.
+ * <p>All state, including the {@link SimulatedDisk}, is guarded by this object's monitor.
  */
 public final class SimulatedDirectory implements StoreDirectory {
     static final Path PATH = Path.of("simulated");

@@ -12,12 +12,12 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a simulated disk holds, twice: as running programs see it, and as a crash would leave it.
+ * The content of a simulated disk in two versions: as running programs see it, and as it is durable.
  *
- * <p>Bytes become durable by a force of their file, names by a force of the directory, and neither by the other.
- * Operations that are not durable yet stand in {@link #unsynced}, in the order in which they were done; a crash decides
- * about each. After a failed force what it covered is gone from there without having become durable, as Linux does it:
- * programs go on seeing it, no crash keeps it. Guarded by the directory.
+ * <p>Data becomes durable only by an fsync of its file, and directory entries only by an fsync of the directory.
+ * Operations that are not yet durable are kept in order in {@link #unsynced}, and a crash decides the fate of each. As
+ * on Linux, a failed fsync removes the operations it covered without making them durable: programs still see them, but
+ * no crash preserves them. Guarded by the directory's lock.
  */
 final class SimulatedDisk {
 

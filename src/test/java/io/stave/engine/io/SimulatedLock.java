@@ -2,7 +2,7 @@ package io.stave.engine.io;
 
 import java.io.Closeable;
 
-/** A lock that is held; closing it twice does nothing. */
+/** A held lock of a simulated directory. Closing it is idempotent. */
 final class SimulatedLock implements Closeable {
     private final SimulatedDirectory directory;
     private final String name;

@@ -6,9 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mapping of a simulated file: a copy of its bytes that every later write is copied into too. Released, it turns into
- * {@link #POISON}, so that whoever still reads it reads nonsense, as one would after an unmap and a new map at the same
- * place.
+ * A mapping of a simulated file: a copy of its bytes that also receives every later write. On release it is filled with
+ * {@link #POISON}, so that a use after release reads garbage, as it would if the address were mapped again.
  */
 final class SimulatedMapping implements Mapping {
 
@@ -68,7 +67,7 @@ final class SimulatedMapping implements Mapping {
     }
 
     @Override
-    public void giveBack() {
+    public void endLoan() {
         synchronized (directory) {
             lent--;
             freeIfUnused();

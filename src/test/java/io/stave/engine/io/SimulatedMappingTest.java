@@ -7,7 +7,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The contract of mappings, on the simulation, and what it adds to find those who read what was released. */
+/**
+ * Runs the mapping contract tests on the simulated directory, and tests its detection of leaks and use after release.
+ */
 class SimulatedMappingTest extends MappingContract {
     @Override
     StoreDirectory newDirectory() {
@@ -15,14 +17,14 @@ class SimulatedMappingTest extends MappingContract {
     }
 
     @Test
-    void releasedMemoryIsPoison() throws IOException {
+    void releasedMemoryIsPoisoned() throws IOException {
         StoreDirectoryContract.create(directory, "a", new byte[100]);
         try (ReadableFile file = directory.open("a")) {
             for (Mapping mapping : List.of(file.map(100), directory.allocate(100))) {
                 ByteBuffer kept = mapping.buffer();
                 ByteBuffer lent = mapping.lend(10, 8);
                 mapping.release();
-                mapping.giveBack();
+                mapping.endLoan();
                 for (int i = 0; i < 100; i++) {
                     assertEquals(SimulatedMapping.POISON, kept.get(i));
                 }
@@ -46,7 +48,7 @@ class SimulatedMappingTest extends MappingContract {
     }
 
     @Test
-    void whatIsNotGivenBackIsALeak() throws IOException {
+    void unreleasedResourcesAreReportedAsLeaks() throws IOException {
         SimulatedDirectory simulated = (SimulatedDirectory) directory;
         var writer = simulated.create("a");
         writer.extend(10);

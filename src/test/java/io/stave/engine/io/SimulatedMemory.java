@@ -8,14 +8,14 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Private memory of a simulated directory: direct buffers, for code may want to access them atomically, which Java 22
- * and later forbid on the heap. Direct buffers are slow to make and slower to collect, so they are used again.
- * Released, the memory is {@link SimulatedMapping#POISON} until it is, which is as late as can be.
+ * Private memory of a simulated directory. It uses direct buffers, because Java 22 and later forbid atomic access to
+ * heap buffers. Direct buffers are slow to allocate and collect, so they are pooled. A released buffer is filled with
+ * {@link SimulatedMapping#POISON} and reused as late as possible.
  */
 final class SimulatedMemory implements Mapping {
-    private static final int LEAST = 256;
+    private static final int MIN_CAPACITY = 256;
     private static final int CLASSES = 32;
-    private static final long POOLED_AT_MOST = 64L << 20;
+    private static final long MAX_POOLED_BYTES = 64L << 20;
     private static final byte[] ZEROS = new byte[4096];
     private static final byte[] POISONED = new byte[4096];
 
@@ -50,7 +50,7 @@ final class SimulatedMemory implements Mapping {
         if (length > 1 << 30) {
             return ByteBuffer.allocateDirect(length);
         }
-        int capacity = length <= LEAST ? LEAST : Integer.highestOneBit(length - 1) << 1;
+        int capacity = length <= MIN_CAPACITY ? MIN_CAPACITY : Integer.highestOneBit(length - 1) << 1;
         ByteBuffer used;
         synchronized (SimulatedMemory.class) {
             used = pool(capacity).poll();
@@ -67,7 +67,7 @@ final class SimulatedMemory implements Mapping {
         int capacity = memory.capacity();
         fill(memory, POISONED);
         synchronized (SimulatedMemory.class) {
-            if (Integer.bitCount(capacity) == 1 && pooled + capacity <= POOLED_AT_MOST) {
+            if (Integer.bitCount(capacity) == 1 && pooled + capacity <= MAX_POOLED_BYTES) {
                 pooled += capacity;
                 pool(capacity).add(memory);
             }
@@ -102,7 +102,7 @@ final class SimulatedMemory implements Mapping {
 
     /** Nobody is lent the keydir's memory for longer than a test looks at it. */
     @Override
-    public void giveBack() {}
+    public void endLoan() {}
 
     @Override
     public void release() {

@@ -1,6 +1,6 @@
 package io.stave.engine.io;
 
-/** The contract, on the simulation. */
+/** Runs the directory contract tests on the simulated directory. */
 class SimulatedStoreDirectoryTest extends StoreDirectoryContract {
     @Override
     StoreDirectory newDirectory() {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The same calls in the same order have the same outcome on the real file system and in the simulation. */
+/** Tests that the same call sequence has the same results on the real and the simulated file system. */
 class SimulationAgreesTest {
     private static final int CALLS = 1_500;
 
@@ -114,7 +114,7 @@ class SimulationAgreesTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6})
-    void sameCallsSameOutcome(long seed) throws IOException {
+    void simulationMatchesTheRealFileSystem(long seed) throws IOException {
         try (StoreDirectory real = RealDirectory.open(path);
                 StoreDirectory simulated = new SimulatedDirectory()) {
             Side one = new Side(real);

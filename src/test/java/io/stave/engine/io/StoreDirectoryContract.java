@@ -21,9 +21,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * What every {@link StoreDirectory} keeps, whatever it is made of. The contract of mappings is {@link MappingContract}.
- */
+/** Contract tests for every {@link StoreDirectory} implementation. Mappings are covered by {@link MappingContract}. */
 abstract class StoreDirectoryContract {
 
     protected StoreDirectory directory;
@@ -74,7 +72,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void createRefusesANameThatIsTakenAndLeavesTheFileAlone() throws IOException {
+    void createRejectsExistingFileWithoutModifyingIt() throws IOException {
         create(directory, "a", "old".getBytes(UTF_8));
         IOException refused = assertThrows(FileAlreadyExistsException.class, () -> directory.create("a"));
         assertNames("a", refused);
@@ -82,14 +80,14 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void whatIsNotThereIsNamed() {
+    void errorNamesTheMissingFile() {
         assertNames("gone", assertThrows(NoSuchFileException.class, () -> directory.open("gone")));
         assertNames("gone", assertThrows(NoSuchFileException.class, () -> directory.rename("gone", "b")));
         assertNames("gone", assertThrows(NoSuchFileException.class, () -> directory.truncate("gone", 0)));
     }
 
     @Test
-    void onlyPlainNamesAreTaken() {
+    void onlyPlainFileNamesAreAccepted() {
         for (String name : List.of("", ".", "..", "a/b", "/a", "a\\b")) {
             assertThrows(IllegalArgumentException.class, () -> directory.create(name), name);
             assertThrows(IllegalArgumentException.class, () -> directory.open(name), name);
@@ -103,7 +101,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void renameReplaces() throws IOException {
+    void renameReplacesTheTarget() throws IOException {
         create(directory, "new", "new".getBytes(UTF_8));
         create(directory, "old", "old".getBytes(UTF_8));
         directory.rename("new", "old");
@@ -112,7 +110,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void deleteTellsWhetherThereWasAnything() throws IOException {
+    void deleteReturnsWhetherTheFileExisted() throws IOException {
         create(directory, "a", new byte[1]);
         assertTrue(directory.delete("a"));
         assertFalse(directory.delete("a"));
@@ -120,7 +118,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void openFileOutlivesItsName() throws IOException {
+    void openFileStaysReadableAfterDelete() throws IOException {
         create(directory, "a", "content".getBytes(UTF_8));
         try (ReadableFile file = directory.open("a")) {
             directory.delete("a");
@@ -132,7 +130,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void writerOutlivesItsName() throws IOException {
+    void openFileStaysWritableAfterRenameAndDelete() throws IOException {
         try (WritableFile file = directory.create("a")) {
             directory.rename("a", "b");
             file.write(ByteBuffer.wrap("x".getBytes(UTF_8)), 0);
@@ -145,7 +143,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void namesAreForced() throws IOException {
+    void directoryCanBeSynced() throws IOException {
         create(directory, "a", new byte[1]);
         directory.forceNames();
         assertEquals(List.of("a"), directory.list());
@@ -154,7 +152,7 @@ abstract class StoreDirectoryContract {
     // ---- bytes
 
     @Test
-    void whatWasWrittenIsReadFromAnyKindOfBuffer() throws IOException {
+    void dataRoundTripsWithEveryKindOfBuffer() throws IOException {
         byte[] bytes = random(300_001); // more than one step of a heap buffer
         ByteBuffer direct = ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
         List<ByteBuffer> sources =
@@ -177,7 +175,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void onlyWhatRemainsIsWritten() throws IOException {
+    void writeUsesOnlyRemainingBytesOfTheBuffer() throws IOException {
         ByteBuffer source = ByteBuffer.wrap("0123456789".getBytes(UTF_8), 3, 4);
         try (WritableFile file = directory.create("a")) {
             file.write(source, 2);
@@ -199,7 +197,7 @@ abstract class StoreDirectoryContract {
 
     /** Over both ends of the parts that a real file is mapped in, and up to its last byte. */
     @Test
-    void whatWasWrittenIsWrittenOverWithoutAGap() throws IOException {
+    void overwriteIsVisibleImmediately() throws IOException {
         byte[] expected = new byte[(4 << 20) + 300];
         SplittableRandom random = new SplittableRandom(1);
         try (WritableFile file = directory.create("a");
@@ -225,7 +223,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void nothingIsWrittenOverInAFileThatWasClosed() throws IOException {
+    void overwriteFailsOnClosedFile() throws IOException {
         WritableFile file = directory.create("a");
         file.write(ByteBuffer.allocate(100), 0);
         file.overwrite(ByteBuffer.wrap(new byte[] {1}), 3);
@@ -306,7 +304,7 @@ abstract class StoreDirectoryContract {
     // ---- the end of it
 
     @Test
-    void closedFilesRefuseAndAreNamed() throws IOException {
+    void closedFilesRejectCallsAndNameThemselves() throws IOException {
         WritableFile writer = directory.create("closed-file");
         ReadableFile reader = directory.open("closed-file");
         for (int i = 0; i < 2; i++) {
@@ -323,7 +321,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void closedDirectoryRefusesAndItsFilesLiveOn() throws IOException {
+    void closedDirectoryRejectsCallsButOpenFilesWork() throws IOException {
         try (WritableFile writer = directory.create("a");
                 ReadableFile reader = directory.open("a")) {
             directory.close();
@@ -347,7 +345,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void roomIsKnown() throws IOException {
+    void reportsUsableAndTotalSpace() throws IOException {
         assertTrue(directory.usableBytes() > 0);
         assertTrue(directory.totalBytes() >= directory.usableBytes());
         assertNotNull(directory.path());
@@ -356,7 +354,7 @@ abstract class StoreDirectoryContract {
     // ---- locks
 
     @Test
-    void lockExcludesEverybodyUntilItIsClosed() throws IOException {
+    void lockIsExclusiveUntilClosed() throws IOException {
         Closeable first = directory.tryLock("LOCK");
         assertNotNull(first);
         assertNull(directory.tryLock("LOCK"));

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class StoreIdTest {
 
     @Test
-    void itIsShownAsTheBytesOnDisk() {
+    void toStringMatchesOnDiskByteOrder() {
         StoreId id = new StoreId(0x1122334455667788L, 0x99AABBCCDDEEFF00L);
         ByteBuffer bytes = ByteBuffer.allocate(3 + StoreId.LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         id.put(bytes, 3);
@@ -20,7 +20,7 @@ class StoreIdTest {
     }
 
     @Test
-    void noTwoStoresAreTheSame() {
+    void randomIdsDiffer() {
         assertNotEquals(StoreId.random(), StoreId.random());
     }
 }

@@ -3,7 +3,7 @@ package io.stave.engine.io;
 import java.util.SplittableRandom;
 import java.util.function.IntPredicate;
 
-/** How much of one operation is there after a crash. */
+/** How much of one operation survives a crash. */
 public final class Survival {
 
     /** The unit a disk writes as a whole. */

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** A real channel whose writes, cuts and forces a {@link WatchedFileSystem} notes. */
+/** A real file channel whose writes, truncations and fsyncs are recorded by a {@link WatchedFileSystem}. */
 final class WatchedChannel extends AsynchronousFileChannel {
 
     private final WatchedFileSystem files;

@@ -26,10 +26,9 @@ import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real file system, with somebody who notes what changes files and names and what is forced, and who can have a
- * force fail.
+ * A wrapper of the real file system that records modifications and fsyncs, and can make an fsync fail.
  *
- * <p>Does as much as {@link RealDirectory} needs.
+ * <p>It implements only what {@link RealDirectory} needs.
  */
 public class WatchedFileSystem extends FileSystemProvider {
 

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A path of the real file system that leads through a {@link WatchedFileSystem}. */
+/** A real path whose operations go through a {@link WatchedFileSystem}. */
 final class WatchedPath implements Path {
 
     private final Names files;

@@ -17,14 +17,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The code that only Windows uses, as far as it can run on any system. */
+/** Tests the Windows-specific code, as far as it can run on any OS. */
 class WindowsFilesTest {
 
     @TempDir
     Path path;
 
     @Test
-    void deleteAlsoRemovesWhatAnEarlierProcessRenamedAside() throws IOException {
+    void deleteAlsoRemovesLeftoversOfEarlierProcesses() throws IOException {
         Files.createFile(path.resolve("deleted-1.tmp"));
         Path other = Files.createFile(path.resolve("other.tmp"));
         Path file = Files.createFile(path.resolve("file"));
@@ -39,7 +39,7 @@ class WindowsFilesTest {
     }
 
     @Test
-    void refusedRenameIsRetryableButAMissingSourceIsNot() throws IOException {
+    void deniedRenameIsRetryableButMissingSourceIsNot() throws IOException {
         Path source = Files.writeString(path.resolve("source"), "new");
         Path directory = Files.createDirectory(path.resolve("directory"));
         Files.createFile(directory.resolve("file"));
@@ -71,7 +71,7 @@ class WindowsFilesTest {
         try (FileChannel file = FileChannel.open(Files.write(path.resolve("file"), new byte[] {1, 2, 3}))) {
             Mapping mapping = new CopyingMapping(Mapper.BEST.map(file, MapMode.READ_ONLY, 0, 3));
             ByteBuffer lent = mapping.lend(1, 2);
-            mapping.giveBack();
+            mapping.endLoan();
             mapping.release();
 
             assertFalse(lent.isDirect());

@@ -31,7 +31,7 @@ class WindowsRulesTest {
     private static final byte[] VALUE = {2};
 
     static {
-        Silence.please();
+        Silence.enable();
     }
 
     private final SimulatedDirectory disk = new SimulatedDirectory().windowsRules();
@@ -56,7 +56,7 @@ class WindowsRulesTest {
     }
 
     @Test
-    void retrySucceedsOnceTheFileIsClosedAndPreservesAnInterrupt() throws IOException {
+    void retrySucceedsAfterCloseAndKeepsInterruptFlag() throws IOException {
         disk.create("old").close();
         disk.create("new").close();
         ReadableFile scanner = disk.open("old");

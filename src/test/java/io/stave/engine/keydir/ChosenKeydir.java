@@ -1,11 +1,11 @@
 package io.stave.engine.keydir;
 
 import io.stave.Options;
-import io.stave.engine.keydir.chronicle.ChronicleMaker;
+import io.stave.engine.keydir.chronicle.ChronicleKeydirFactory;
 
 /**
- * The keydir that a run of the tests is about: the compact one, or the one that {@code -Dstave.test.keydir} names. What
- * every keydir has to do is tested once, and run for each.
+ * Selects the keydir implementation under test: the compact one, or the one named by {@code -Dstave.test.keydir}.
+ * Contract tests are written once and run for each implementation.
  */
 public final class ChosenKeydir {
 
@@ -26,7 +26,7 @@ public final class ChosenKeydir {
     }
 
     /** An empty one. */
-    static Keydir empty(HeapMemory memory) {
+    static KeyDirectory empty(HeapMemory memory) {
         return isCompact() ? new CompactKeydir(memory) : filler(memory).finish();
     }
 
@@ -35,7 +35,7 @@ public final class ChosenKeydir {
         return isCompact() ? new CompactFiller(memory) : chronicle(memory).filler();
     }
 
-    private static ChronicleMaker chronicle(HeapMemory memory) {
-        return new ChronicleMaker(memory::retire);
+    private static ChronicleKeydirFactory chronicle(HeapMemory memory) {
+        return new ChronicleKeydirFactory(memory::retire);
     }
 }

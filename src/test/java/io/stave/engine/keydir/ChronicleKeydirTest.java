@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.engine.keydir.chronicle.ChronicleKeydir;
-import io.stave.engine.keydir.chronicle.ChronicleMaker;
+import io.stave.engine.keydir.chronicle.ChronicleKeydirFactory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,16 +16,16 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What only the keydir of whole keys does. */
+/** Tests behaviour specific to the Chronicle Map keydir, which stores full keys. */
 @NeedsChronicle
 class ChronicleKeydirTest {
 
     private final List<Runnable> retired = new ArrayList<>();
-    private final ChronicleMaker maker = new ChronicleMaker(retired::add);
+    private final ChronicleKeydirFactory maker = new ChronicleKeydirFactory(retired::add);
     private final ChronicleKeydir keydir = empty(maker);
     private final Location location = new Location();
 
-    private static ChronicleKeydir empty(KeydirMaker<ChronicleKeydir> maker) {
+    private static ChronicleKeydir empty(KeydirFactory<ChronicleKeydir> maker) {
         return maker.filler().finish();
     }
 
@@ -38,11 +38,11 @@ class ChronicleKeydirTest {
         byte[] bytes = new byte[length];
         new SplittableRandom(i).nextBytes(bytes);
         ByteBuffer.wrap(bytes).put(0, (byte) i);
-        return new KeyRange().at(ByteBuffer.wrap(bytes), 0, length);
+        return new KeySlice().at(ByteBuffer.wrap(bytes), 0, length);
     }
 
     @Test
-    void keysOfOneFingerprintAreDifferentKeys() {
+    void keysWithEqualFingerprintsStayDistinct() {
         assertFalse(keydir.put(1, 2, key(1, 20), 10, 1, 1, 0, location));
         assertFalse(keydir.put(1, 2, key(2, 20), 20, 1, 1, 0, location));
         assertFalse(keydir.find(1, 2, key(3, 20), location));
@@ -56,7 +56,7 @@ class ChronicleKeydirTest {
 
     /** Maps are made for an average: keys that are longer, much longer or shorter must find room all the same. */
     @Test
-    void keysOfEveryLengthHaveRoom() {
+    void keysOfEveryLengthFit() {
         int[] lengths = {1, 65_535, 7, 300, 65_535, 16, 20_000, 1, 4_000};
         for (int i = 0; i < 90; i++) {
             keydir.put(0, i, key(i, lengths[i % lengths.length]), i, i, 1, 0, location);
@@ -98,7 +98,7 @@ class ChronicleKeydirTest {
 
     /** Growth copies a part of the keydir: a reader of that part goes on meanwhile (I11). */
     @Test
-    void readersReadWhileAPartIsCopied() throws InterruptedException {
+    void readsContinueWhileAPartIsCopied() throws InterruptedException {
         int keys = 200_000;
         for (int i = 0; i < keys; i++) {
             keydir.put(0, i, new Fingerprints.Key(0, i), i, i, 1, 0, location);
@@ -135,7 +135,7 @@ class ChronicleKeydirTest {
     }
 
     @Test
-    void moreThanThereIsMemoryForIsSaidAndLeavesTheKeydirAsItWas() {
+    void oversizedReservationFailsWithoutChangingKeydir() {
         try (KeydirFiller<ChronicleKeydir> filler = maker.filler()) {
             filler.expect(1L << 44);
             RecordFeed feed = filler.feed(lost -> {});
@@ -158,9 +158,9 @@ class ChronicleKeydirTest {
     void keyMayBeInAnArrayOrABuffer() {
         byte[] bytes = {9, 1, 2, 3, 9};
         ByteBuffer direct = ByteBuffer.allocateDirect(5).put(bytes).flip();
-        keydir.put(0, 1, new KeyRange().at(ByteBuffer.wrap(bytes), 1, 3), 5, 1, 1, 0, location);
-        assertTrue(keydir.find(0, 1, new KeyRange().at(direct, 1, 3), location));
-        assertFalse(keydir.find(0, 1, new KeyRange().at(direct, 1, 2), location));
+        keydir.put(0, 1, new KeySlice().at(ByteBuffer.wrap(bytes), 1, 3), 5, 1, 1, 0, location);
+        assertTrue(keydir.find(0, 1, new KeySlice().at(direct, 1, 3), location));
+        assertFalse(keydir.find(0, 1, new KeySlice().at(direct, 1, 2), location));
         assertArrayEquals(new byte[] {9, 1, 2, 3, 9}, bytes);
     }
 }

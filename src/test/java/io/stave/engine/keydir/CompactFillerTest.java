@@ -24,7 +24,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void earlierPutThatComesLaterIsItselfSuperseded() {
+    void olderPutOfferedLaterIsSuperseded() {
         offer(1, 6, false, 11);
         assertTrue(offer(1, 5, false, 10));
         assertEquals(10, superseded.segment);
@@ -34,7 +34,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void deletedKeyStaysDeletedInWhateverOrderTheRecordsCome() {
+    void deletedKeyStaysDeletedInAnyRecordOrder() {
         offer(1, 5, false, 10);
         assertTrue(offer(1, 6, true, 11), "the put is superseded");
         assertEquals(10, superseded.segment);
@@ -45,7 +45,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void putAfterATombstoneLivesAndReportsNobody() {
+    void putAfterTombstoneIsLiveAndSupersedesNothing() {
         assertFalse(offer(1, 5, true, 10));
         assertFalse(offer(1, 6, false, 11));
         CompactKeydir keydir = filler.finish();
@@ -54,7 +54,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void ofTwoCopiesOfARecordTheOneInTheLaterSegmentWins() {
+    void copyInTheLaterSegmentWins() {
         offer(1, 5, false, 10);
         assertTrue(offer(1, 5, false, 11));
         assertEquals(10, superseded.segment);
@@ -77,14 +77,14 @@ class CompactFillerTest {
         assertEquals(200_000, keydir.count());
         assertEquals(keydir.bytes(), memory.bytes());
         assertTrue(
-                memory.bytes() <= loading * 24 / 32 + 256 * TableShape.PAGE,
+                memory.bytes() <= loading * 24 / 32 + 256 * TableSizing.PAGE,
                 loading + " bytes became " + memory.bytes());
         keydir.close();
         assertEquals(0, memory.bytes());
     }
 
     @Test
-    void tableOfTombstonesBecomesASmallOne() {
+    void tableOfMostlyTombstonesShrinks() {
         CompactFeed feed = filler.feed(lost -> {});
         for (int i = 0; i < 300_000; i++) {
             feed.offer(Fingerprints.mix(i), i, i, i % 100 != 0, 1, i, 1, 0);
@@ -97,7 +97,7 @@ class CompactFillerTest {
 
     /** As much as it would have taken by growing: an estimate costs nothing once the loading has ended. */
     @Test
-    void whatAnEstimateWasTooHighIsGivenBack() {
+    void memoryFromOverestimateIsReleased() {
         filler.expect(1_000_000);
         CompactFeed feed = filler.feed(lost -> {});
         for (int i = 0; i < 300_000; i++) {
@@ -112,7 +112,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void aGoodEstimateSparesTheGrowth() {
+    void accurateEstimateAvoidsResizing() {
         filler.expect(300_000);
         memory.refuseAfter(2 * 256); // a table and its sequences for each stripe, and never another
         CompactFeed feed = filler.feed(lost -> {});
@@ -125,7 +125,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void finishedLoaderRefusesEveryCall() {
+    void finishedFillerRejectsEveryCall() {
         offer(1, 5, false, 10);
         filler.finish();
         assertThrows(IllegalStateException.class, () -> offer(1, 6, false, 11));
@@ -135,7 +135,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void loadingThatIsBrokenOffGivesTheMemoryBack() {
+    void abortedLoadReleasesItsMemory() {
         CompactFeed feed = filler.feed(lost -> {});
         for (int i = 0; i < 300_000; i++) {
             feed.offer(Fingerprints.mix(i), i, i, false, 1, i, 1, 0);
@@ -148,7 +148,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void finishWithoutMemoryGivesEverythingBack() {
+    void outOfMemoryInFinishReleasesEverything() {
         CompactFeed feed = filler.feed(lost -> {});
         for (int i = 0; i < 300_000; i++) {
             feed.offer(Fingerprints.mix(i), i, i, i % 3 == 0, 1, i, 1, 0);

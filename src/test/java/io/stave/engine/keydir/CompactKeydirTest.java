@@ -11,14 +11,14 @@ import org.junit.jupiter.api.Test;
 class CompactKeydirTest {
 
     /** The compact keydir does not look at keys. */
-    private static final io.stave.engine.keydir.Key NONE = new KeyRange();
+    private static final io.stave.engine.keydir.Key NONE = new KeySlice();
 
     private final HeapMemory memory = new HeapMemory();
     private final CompactKeydir keydir = new CompactKeydir(memory);
     private final Location location = new Location();
 
     @Test
-    void emptyKeydirTakesNoTableMemory() {
+    void emptyKeydirUsesNoTableMemory() {
         assertEquals(0, keydir.bytes());
         assertEquals(0, keydir.count());
         assertEquals(0, keydir.load());
@@ -29,7 +29,7 @@ class CompactKeydirTest {
     }
 
     @Test
-    void smallKeydirTakesTensOfKilobytesAndNoMapping() {
+    void smallKeydirUsesLittleMemoryAndNoMapping() {
         SplittableRandom random = new SplittableRandom(1);
         for (int i = 0; i < 1_000; i++) {
             keydir.put(random.nextLong(), random.nextInt(), i, i, i, 0, location);
@@ -41,7 +41,7 @@ class CompactKeydirTest {
 
     /** Whoever looks something up from then on must not come upon it, for nobody waits for him. */
     @Test
-    void tableIsRetiredWhenItsSuccessorCanBeSeen() {
+    void tableIsRetiredOnlyAfterItsSuccessorIsVisible() {
         int[] keys = new int[1];
         int[] retired = new int[1];
         CompactKeydir[] looked = new CompactKeydir[1];
@@ -75,7 +75,7 @@ class CompactKeydirTest {
     }
 
     @Test
-    void everyTableGoesBackToItsOwner() {
+    void everyTableIsReleased() {
         SplittableRandom random = new SplittableRandom(2);
         for (int i = 0; i < 300_000; i++) {
             keydir.put(random.nextLong(), random.nextInt(), i, i, 1, 0, location);
@@ -110,7 +110,7 @@ class CompactKeydirTest {
 
     /** Fails allocation i, for every i, until the run succeeds. */
     @Test
-    void refusedMemoryLeavesTheKeydirAsItWas() {
+    void failedAllocationLeavesKeydirUnchanged() {
         int refusals = 0;
         for (int allowed = 0; refusals == allowed; allowed++) {
             HeapMemory scarce = new HeapMemory();

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.engine.keydir.Fingerprints.Family;
 import io.stave.engine.keydir.Fingerprints.Key;
 import java.time.Duration;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Readers and writers at once, on one stripe where it hurts most. */
+/** Tests concurrent readers and writers, concentrated on one stripe for maximum contention. */
 @Tag("proof")
 class ConcurrentKeydirTest {
 
@@ -38,10 +38,10 @@ class ConcurrentKeydirTest {
     private static final Key COUNTER = new Key(9L << 40, 1);
 
     /** So often each thread has gone round when it ends, and each reader a thousand times as often. */
-    private static final int ROUNDS = Proof.of(20, 100, 30_000);
+    private static final int ROUNDS = TestDepth.of(20, 100, 30_000);
 
     private final EpochMemory memory = new EpochMemory(READERS);
-    private final Keydir keydir = ChosenKeydir.empty(memory);
+    private final KeyDirectory keydir = ChosenKeydir.empty(memory);
     private final ExecutorService pool = Executors.newCachedThreadPool();
     private final AtomicBoolean stop = new AtomicBoolean();
 
@@ -62,7 +62,7 @@ class ConcurrentKeydirTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"even", "one stripe", "same high", "first home", "last home", "one run"})
-    void presentKeyIsNeverMissedNeverTornAndNeverGoesBack(String name) throws Exception {
+    void presentKeyIsNeverMissedTornOrStale(String name) throws Exception {
         Family family = Fingerprints.family(name, 0x5eed_0000_0000_0043L);
         int keys = "even".equals(name) || "one stripe".equals(name) ? KEYS : KEYS / 8;
         int every = keys / STABLE;
@@ -302,7 +302,7 @@ class ConcurrentKeydirTest {
         });
         assertTimeoutPreemptively(Duration.ofMinutes(10), () -> {
             Location location = new Location();
-            for (int i = 0; i < Proof.of(2_000, 20_000, 1_000_000); i++) {
+            for (int i = 0; i < TestDepth.of(2_000, 20_000, 1_000_000); i++) {
                 int then = written.get();
                 while (written.get() < then + 20) { // begin while the writer has its processor
                     Thread.onSpinWait();

@@ -4,8 +4,8 @@ import java.util.ArrayDeque;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Table memory that keeps its part of the bargain to the letter: a retired table is spoiled, or a map closed, as soon
- * as every reader that was inside a call at that time has left it, and not before.
+ * Table memory that reclaims as early as its contract allows: a retired table is poisoned, or a map closed, as soon as
+ * every reader that was active at its retirement has left.
  */
 final class EpochMemory extends HeapMemory {
 

@@ -6,11 +6,11 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 import net.jqwik.api.RandomDistribution;
 
-/** Fingerprints as they come, and as only one who knew the secret could choose them. */
+/** Generates fingerprints: ordinary ones, and adversarial ones that require knowledge of the hash secret. */
 final class Fingerprints {
 
     /** Bits of the fingerprint within a stripe. */
-    private static final int IN_STRIPE = Long.SIZE - Table.STRIPE_BITS;
+    private static final int IN_STRIPE = Long.SIZE - SlotTable.STRIPE_BITS;
 
     private Fingerprints() {}
 
@@ -64,7 +64,7 @@ final class Fingerprints {
             public Key key(int i, int count) {
                 return switch (name) {
                     case "even" -> new Key(mix(seed + i), (int) mix(seed - i));
-                    case "one stripe" -> new Key(stripe | mix(seed + i) >>> Table.STRIPE_BITS, i);
+                    case "one stripe" -> new Key(stripe | mix(seed + i) >>> SlotTable.STRIPE_BITS, i);
                     case "same high" -> new Key(seed, i);
                     case "first home" -> new Key(stripe + 2 + i / 3, i % 3); // 0 and 1 share a place
                     case "last home" -> new Key(stripe + (1L << IN_STRIPE) - 1 - i / 2, i);

@@ -6,8 +6,8 @@ import java.util.IdentityHashMap;
 import java.util.Set;
 
 /**
- * Table memory on the heap that knows what is out, and spoils what is given back: whoever still reads a retired table,
- * in a test of one thread, finds nonsense there.
+ * Heap-backed table memory that tracks allocations and poisons released tables, so that a single-threaded test detects
+ * a read of a retired table.
  */
 class HeapMemory implements TableMemory {
 
@@ -23,7 +23,7 @@ class HeapMemory implements TableMemory {
 
     @Override
     public synchronized ByteBuffer allocate(int length) {
-        if (length < TableShape.PAGE || length % TableShape.PAGE != 0) {
+        if (length < TableSizing.PAGE || length % TableSizing.PAGE != 0) {
             throw new AssertionError("asked for " + length + " bytes, no whole pages");
         }
         if (left-- == 0) {

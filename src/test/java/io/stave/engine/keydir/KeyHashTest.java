@@ -50,7 +50,7 @@ class KeyHashTest {
     }
 
     @Test
-    void everyFormOfTheSameKeyGivesTheSameFingerprint() {
+    void fingerprintIsTheSameForArraysAndBuffers() {
         for (int length = 0; length <= 40; length++) {
             for (int offset = 0; offset < 9; offset++) {
                 byte[] array = new byte[offset + length + 3];
@@ -73,7 +73,7 @@ class KeyHashTest {
     }
 
     @Test
-    void anotherSecretGivesAnotherFingerprint() {
+    void fingerprintDependsOnTheSecret() {
         Fingerprint one = new Fingerprint();
         Fingerprint other = new Fingerprint();
         REFERENCE.hash(new byte[5], 0, 5, one);
@@ -83,7 +83,7 @@ class KeyHashTest {
     }
 
     @Test
-    void rangesOutsideTheKeyAreRefused() {
+    void outOfBoundsRangesAreRejected() {
         Fingerprint out = new Fingerprint();
         byte[] array = new byte[20];
         ByteBuffer limited = ByteBuffer.allocate(20).limit(10);

@@ -11,10 +11,10 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What every keydir does; see {@link ChosenKeydir}. */
+/** Contract tests for every keydir implementation; see {@link ChosenKeydir}. */
 class KeydirContractTest {
 
-    private final Keydir keydir = ChosenKeydir.empty(new HeapMemory());
+    private final KeyDirectory keydir = ChosenKeydir.empty(new HeapMemory());
     private final Location location = new Location();
 
     @AfterEach
@@ -43,7 +43,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void locationIsFilledOnlyWhenThereIsOne() {
+    void locationIsUntouchedIfKeyIsAbsent() {
         location.segment = 77;
         assertFalse(find(1, 2, location));
         assertFalse(put(1, 2, 3, 4, 5, 6, location));
@@ -60,7 +60,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void replaceMovesALocationOnlyFromWhereItIsExpected() {
+    void replaceRequiresTheExpectedLocation() {
         put(1, 2, 3, 4, 5, 6, location);
         assertFalse(replace(1, 2, 9, 4, 8, 8));
         assertFalse(replace(1, 2, 3, 9, 8, 8));
@@ -75,7 +75,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void removeIfRemovesALocationOnlyFromWhereItIsExpected() {
+    void removeIfRequiresTheExpectedLocation() {
         put(1, 2, 3, 4, 5, 6, location);
         assertFalse(removeIf(1, 2, 9, 4, location));
         assertFalse(removeIf(1, 2, 3, 9, location));
@@ -89,7 +89,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void fingerprintsThatDifferInOneBitAreDifferentKeys() {
+    void fingerprintsDifferingInOneBitAreDistinct() {
         long high = 0x123456789abcdef0L;
         for (int bit = 0; bit < Long.SIZE; bit++) {
             put(high ^ 1L << bit, 7, bit, 1, 1, 0, location);
@@ -110,7 +110,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void fingerprintOfZerosIsAKeyLikeAnyOther() {
+    void zeroFingerprintIsAValidKey() {
         assertFalse(put(0, 0, 3, 4, 5, 6, location));
         assertTrue(find(0, 0, location));
         assertLocation(3, 4, 5, 6);
@@ -124,7 +124,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void whatDoesNotFitIsRefusedAndChangesNothing() {
+    void outOfRangeLocationIsRejectedWithoutChange() {
         put(1, 2, 3, 4, 5, 6, location);
         assertThrows(IllegalArgumentException.class, () -> put(1, 2, 3, -1, 5, 6, location));
         assertThrows(IllegalArgumentException.class, () -> put(1, 2, 3, 4, Location.MAX_LENGTH + 1, 6, location));
@@ -134,7 +134,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void closedKeydirRefusesEveryCall() {
+    void closedKeydirRejectsEveryCall() {
         put(1, 2, 3, 4, 5, 6, location);
         keydir.close();
         assertThrows(IllegalStateException.class, () -> find(1, 2, location));
@@ -146,7 +146,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void touchingChangesNothing() {
+    void touchChangesNothing() {
         SplittableRandom random = new SplittableRandom(1);
         for (int i = 0; i < 100_000; i++) {
             long high = random.nextLong();
@@ -168,7 +168,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void everyLocationWithAFlagIsShown() {
+    void forEachVisitsEveryLocationWithTheFlag() {
         int keys = 1_000;
         for (int i = 0; i < keys; i++) {
             put(Fingerprints.mix(i), i, i, i, 1, i % 4, location);
@@ -185,7 +185,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void keysOutliveGrowthAndShrinking() {
+    void keysSurviveGrowthAndShrinking() {
         int keys = 60_000;
         SplittableRandom random = new SplittableRandom(4);
         for (int i = 0; i < keys; i++) {

@@ -22,8 +22,8 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 
 /**
- * The filler gives the same keydir, and reports the same losers, in whatever order and by however many threads the
- * records come (I3).
+ * Property tests: the filler builds the same keydir and reports the same superseded records for any record order and
+ * thread count (I3).
  */
 class KeydirFillerProperties {
 
@@ -53,7 +53,7 @@ class KeydirFillerProperties {
     }
 
     @Property(tries = 300)
-    void anyOrderAndAnyNumberOfThreadsGiveWhatTheSequencesSay(
+    void highestSequenceWinsForAnyOrderAndThreadCount(
             @ForAll("families") Family family,
             @ForAll("universes") int universe,
             @ForAll @IntRange(min = 1, max = 4) int threads,
@@ -76,7 +76,7 @@ class KeydirFillerProperties {
         KeydirFiller<?> filler = ChosenKeydir.filler(memory);
         filler.expect(seed % 3 == 0 ? 0 : (seed >>> 32) % 400_000);
         List<String> losers = load(filler, family, universe, shuffledSegments(records, seed), threads);
-        Keydir keydir = filler.finish();
+        KeyDirectory keydir = filler.finish();
 
         Collections.sort(expectedLosers);
         Collections.sort(losers);
@@ -173,7 +173,7 @@ class KeydirFillerProperties {
         return location.segment + "/" + location.offset + "/" + location.length + "/" + location.flags;
     }
 
-    private static void assertWinners(Family family, int universe, Map<Integer, Offered> winners, Keydir keydir) {
+    private static void assertWinners(Family family, int universe, Map<Integer, Offered> winners, KeyDirectory keydir) {
         Location location = new Location();
         int live = 0;
         for (int i = 0; i < universe; i++) {

@@ -1,6 +1,6 @@
 package io.stave.engine.keydir;
 
-import io.stave.Stress;
+import io.stave.TimedStress;
 import org.jetbrains.lincheck.datastructures.IntGen;
 import org.jetbrains.lincheck.datastructures.Operation;
 import org.jetbrains.lincheck.datastructures.Param;
@@ -9,17 +9,17 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Every answer of the keydir could have been given by calls made one after the other.
+ * Checks that the keydir is linearizable.
  *
- * <p>Under stress only: the model checker of Lincheck 3.7 refuses var handles on byte buffers, and assumes sequential
- * consistency, which is the very thing a sequence lock must not.
+ * <p>Only stress mode is used. The model checker of Lincheck 3.7 rejects var handles on byte buffers, and it assumes
+ * sequential consistency, which a sequence lock must not rely on.
  */
 @Param(name = "key", gen = IntGen.class, conf = "0:5")
 @Param(name = "place", gen = IntGen.class, conf = "0:2")
 @Tag("proof")
 public class KeydirLincheckTest {
 
-    private final Keydir keydir = ChosenKeydir.empty(new HeapMemory());
+    private final KeyDirectory keydir = ChosenKeydir.empty(new HeapMemory());
 
     /** Starts with a run of slots, so that putting and removing in it moves others. */
     public KeydirLincheckTest() {
@@ -69,8 +69,8 @@ public class KeydirLincheckTest {
     }
 
     @Test
-    void everyAnswerIsLinearizableUnderStress() {
-        Stress.check(
+    void operationsAreLinearizableUnderStress() {
+        TimedStress.check(
                 new StressOptions()
                         .threads(3)
                         .actorsPerThread(4)

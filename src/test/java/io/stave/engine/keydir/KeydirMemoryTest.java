@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The memory a key takes: at most 36 bytes at any count from 200,000 on, and 28.5 when fullest. */
+/** Tests the memory per key: at most 36 bytes from 200,000 keys upward, and 28.5 bytes at the highest load. */
 @Tag("long")
 class KeydirMemoryTest {
 
@@ -17,7 +17,7 @@ class KeydirMemoryTest {
     private final Location location = new Location();
 
     @Test
-    void keyTakesAtMost36BytesAtAnyCountAndLessThan28AndAHalfWhenFullest() {
+    void memoryPerKeyStaysWithinDocumentedBounds() {
         CompactKeydir keydir = new CompactKeydir(memory);
         double most = 0;
         double least = Double.MAX_VALUE;
@@ -35,7 +35,7 @@ class KeydirMemoryTest {
     }
 
     @Test
-    void growthTakesTheMemoryOfOneStripeMoreAtATime() {
+    void growthNeedsExtraMemoryForOnlyOneStripe() {
         CompactKeydir keydir = new CompactKeydir(memory);
         for (int i = 1; i <= TO; i++) {
             keydir.put(Fingerprints.mix(i), i, 1, i, 100, 0, location);
@@ -46,7 +46,7 @@ class KeydirMemoryTest {
     }
 
     @Test
-    void loadedKeydirTakesNoMoreThanAFilledOne() {
+    void bulkLoadUsesNoMoreMemoryThanPuts() {
         for (int count = FROM; count < TO; count = count * 5 / 4) {
             CompactFiller filler = new CompactFiller(memory);
             CompactFeed feed = filler.feed(lost -> {});

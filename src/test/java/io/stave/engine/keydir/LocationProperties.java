@@ -11,7 +11,7 @@ import net.jqwik.api.constraints.IntRange;
 class LocationProperties {
 
     @Property(tries = 1000)
-    void everyLocationComesBackFromItsTwoWords(
+    void locationRoundTripsThroughPacking(
             @ForAll int segment,
             @ForAll @IntRange(max = Location.MAX_OFFSET) int offset,
             @ForAll @IntRange(max = Location.MAX_LENGTH) int length,
@@ -23,7 +23,7 @@ class LocationProperties {
     }
 
     @Example
-    void whatDoesNotFitIsRefused() {
+    void outOfRangeFieldsAreRejected() {
         assertLocation(
                 -1,
                 Location.MAX_OFFSET,

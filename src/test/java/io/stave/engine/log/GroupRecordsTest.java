@@ -112,7 +112,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void keysThatShareTheFirstHalfOfTheirFingerprintAreTwo() {
+    void keysWithEqualHighFingerprintBitsStayDistinct() {
         add(put(7, 1, value(1), Durability.OS), 1);
         add(put(7, 2, value(1), Durability.OS), 2);
         assertEquals(0, group.find(7, 1));
@@ -162,7 +162,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void forgetsEverythingWhenEmptied() {
+    void emptiedGroupHasNoRecords() {
         for (int i = 0; i < 100; i++) {
             add(put(i), i + 1);
         }
@@ -177,7 +177,7 @@ class GroupRecordsTest {
 
     /** A failed write to the file leaves the limit of the buffer anywhere. */
     @Test
-    void canBeFilledAgainWhateverWasDoneToItsBuffer() {
+    void isReusableRegardlessOfBufferPosition() {
         add(put(1), 1);
         group.buffer().limit(group.end()).position(3);
         group = group.emptied();
@@ -191,7 +191,7 @@ class GroupRecordsTest {
      * group.
      */
     @Test
-    void recordsCanBeLookedAtWhileTheLeaderSealsThem() throws Exception {
+    void recordsAreReadableWhileTheLeaderSealsThem() throws Exception {
         for (int i = 0; i < 50; i++) {
             add(put(i), i + 1);
         }
@@ -213,7 +213,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void takesRecordsUpToTheLimit() {
+    void acceptsRecordsUpToTheLimit() {
         int record = RecordFormat.length(8, 3, false);
         int limit = GroupRecords.FIRST + 3 * record;
         for (int i = 0; i < 3; i++) {
@@ -226,7 +226,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void theFirstRecordMayBeLongerThanTheLimit() {
+    void firstRecordMayBeLongerThanTheLimit() {
         assertTrue(hasRoom(group, 8, 10_000, 4032));
         add(put(1, 0, value(10_000), Durability.SYNC), 1);
         assertFalse(hasRoom(group, 1, 0, 4032));
@@ -283,7 +283,7 @@ class GroupRecordsTest {
 
     /** What the scanner goes by: all records of a batch but the last say that more follows. */
     @Test
-    void aBatchIsMarkedInItsRecords() {
+    void batchIsMarkedInItsRecords() {
         add(put(1), 5);
         addBatch(List.of(put(2), delete(3), put(4)), 6);
         add(put(5), 9);
@@ -300,14 +300,14 @@ class GroupRecordsTest {
     }
 
     @Test
-    void aBatchOfOneIsAPlainWrite() {
+    void batchOfOneIsAPlainWrite() {
         addBatch(List.of(put(2)), 6);
         assertFalse(group.hasBatch());
         assertEquals(0, flags(0));
     }
 
     @Test
-    void aLargeRequestGetsItsSequencesAtTheEnd() {
+    void largeRequestIsAssignedSequencesLast() {
         GroupRecords own = ofBatch(100 * put(1).recordLength(), 100);
         for (int i = 0; i < 100; i++) {
             own.add(put(i), 1, i < 99);
@@ -325,7 +325,7 @@ class GroupRecordsTest {
 
     /** Readers look into the overlay for as long as they like. */
     @Test
-    void keysThatWereLentAreNotUsedAgain() {
+    void overlayStaysValidAfterTheGroupIsReused() {
         addBatch(List.of(put(1), delete(2), put(3, 0, value(9), Durability.OS), put(1, 0, value(7), Durability.OS)), 1);
         group.appendedAt(1000);
         Overlay overlay = group.changes(77);
@@ -335,25 +335,25 @@ class GroupRecordsTest {
             add(delete(i), i + 1);
         }
         Location location = new Location();
-        assertEquals(Overlay.Answer.PRESENT, overlay.find(1, 0, location));
+        assertEquals(Overlay.Result.PRESENT, overlay.find(1, 0, location));
         assertEquals(77, location.segment);
         assertEquals(1000 + last, location.offset);
         assertEquals(RecordFormat.length(8, 7, false), location.length);
         assertEquals(0, location.flags);
         location.segment = 5;
-        assertEquals(Overlay.Answer.ABSENT, overlay.find(2, 0, location));
-        assertEquals(Overlay.Answer.UNKNOWN, overlay.find(4, 0, location));
-        assertEquals(Overlay.Answer.UNKNOWN, overlay.find(1, 1, location));
+        assertEquals(Overlay.Result.ABSENT, overlay.find(2, 0, location));
+        assertEquals(Overlay.Result.UNKNOWN, overlay.find(4, 0, location));
+        assertEquals(Overlay.Result.UNKNOWN, overlay.find(1, 1, location));
         assertEquals(5, location.segment, "left alone");
     }
 
     @Test
-    void anOverlayKnowsWhatExpires() {
+    void overlayKeepsTheExpiryFlag() {
         Write expiring =
                 Write.put(key(1), fingerprint(1, 0), value(3), 12345, Write.Condition.ALWAYS, 0, Durability.OS);
         addBatch(List.of(expiring, put(2)), 1);
         Location location = new Location();
-        assertEquals(Overlay.Answer.PRESENT, group.changes(7).find(1, 0, location));
+        assertEquals(Overlay.Result.PRESENT, group.changes(7).find(1, 0, location));
         assertEquals(Location.EXPIRY, location.flags);
         assertEquals(RecordFormat.length(8, 3, true), location.length);
         assertEquals(12345, group.expiry(0));
@@ -362,7 +362,7 @@ class GroupRecordsTest {
     /** A reader must not walk over all records of a key that a batch writes over and over (I11). */
     @Test
     @Timeout(600)
-    void aKeyIsFoundAtOnceHoweverOftenOneInItsBucketWasWritten() {
+    void lookupStaysFastWithAHotKeyInTheSameBucket() {
         int count = 400_000;
         GroupRecords own = ofBatch(count * put(1).recordLength(), count);
         own.add(put(1L << 40), 1, true);

@@ -18,13 +18,13 @@ import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
-import io.stave.engine.model.Held;
 import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
@@ -40,7 +40,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Hints that an open found missing are made while the store is used; it neither waits for them nor depends on them. */
+/**
+ * Tests that missing hints are rebuilt in the background after an open. The store neither waits for them nor depends on
+ * them.
+ */
 @ExtendWith(QuietLog.class)
 class MissingHintsTest {
 
@@ -52,7 +55,7 @@ class MissingHintsTest {
     /** A closed store of several segments without hints. */
     private SimulatedDirectory disk = new SimulatedDirectory();
 
-    private Map<Integer, Held> expected = Map.of();
+    private Map<Integer, ModelValue> expected = Map.of();
     private Set<String> allHints = Set.of();
 
     @BeforeEach
@@ -87,9 +90,9 @@ class MissingHintsTest {
     }
 
     @Test
-    void theOpenDoesNotWaitForThem() throws Exception {
+    void openDoesNotWaitForHintRebuild() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
-        Gate gate = directory.hold(Act.CREATE, name -> name.endsWith(HintFile.SUFFIX + HintFile.TEMPORARY_SUFFIX));
+        Gate gate = directory.hold(FileOp.CREATE, name -> name.endsWith(HintFile.SUFFIX + HintFile.TEMPORARY_SUFFIX));
         try (Stave store = open(directory)) {
             RecoveryReport report = store.recoveryReport();
             assertEquals(report.segments(), report.segmentsScanned());
@@ -117,9 +120,9 @@ class MissingHintsTest {
 
     /** Those that were made before are not lost: the next open reads the others' segments. */
     @Test
-    void aCrashMeanwhileLeavesAStoreThatReadsTheOtherSegments() throws Exception {
+    void crashDuringRebuildLeavesRemainingSegmentsToScan() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
-        Gate third = directory.hold(Act.RENAME, HintFile.temporaryName(3)::equals);
+        Gate third = directory.hold(FileOp.RENAME, HintFile.temporaryName(3)::equals);
         Stave unused = open(directory); // the machine it runs on is lost
         third.awaitArrivals(1);
         SimulatedDirectory crashed = disk.crash(CrashState.everything());
@@ -134,16 +137,16 @@ class MissingHintsTest {
 
     /** The merge has deleted the files of its inputs when the hint of one gets its name. */
     @Test
-    void aSegmentThatAMergeReplacesMeanwhileGetsNone() throws Exception {
+    void segmentMergedDuringRebuildGetsNoHint() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
-        Gate gate = directory.hold(Act.CLOSE, MissingHintsTest::isTemporaryHint);
+        Gate gate = directory.hold(FileOp.CLOSE, MissingHintsTest::isTemporaryHint);
         try (Stave store = open(directory)) {
             gate.awaitArrivals(1);
             Background<MergeReport> merge = Background.run(() -> store.merge(List.of(1L, 2L)));
             assertEquals(2, merge.join().inputs().size());
-            Background.await(() -> directory.count(Act.DELETE, HintFile.name(2)::equals) > 0);
+            Background.await(() -> directory.count(FileOp.DELETE, HintFile.name(2)::equals) > 0);
             directory.open(gate);
-            Background.await(() -> directory.count(Act.DELETE, HintFile.name(1)::equals) > 1);
+            Background.await(() -> directory.count(FileOp.DELETE, HintFile.name(1)::equals) > 1);
             assertFalse(hints().contains(HintFile.name(1)));
             assertEquals(expected, StoreModel.contents(store));
         }
@@ -152,9 +155,9 @@ class MissingHintsTest {
 
     /** It waits only for the hint that the sealer is writing. */
     @Test
-    void aCloseGivesThemUp() throws Exception {
+    void closeCancelsTheRebuild() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
-        Gate gate = directory.hold(Act.CREATE, MissingHintsTest::isTemporaryHint);
+        Gate gate = directory.hold(FileOp.CREATE, MissingHintsTest::isTemporaryHint);
         Stave store = open(directory);
         gate.awaitArrivals(1);
         Background<Boolean> close = Background.start(store::close).awaitParkedOn(ForkJoinTask.class);
@@ -171,9 +174,9 @@ class MissingHintsTest {
 
     /** A hint is advice: where one cannot be made, the others are. */
     @Test
-    void oneThatCannotBeMadeStopsNothing() throws Exception {
+    void failedRebuildDoesNotStopTheStore() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
-        directory.fail(Act.CREATE, MissingHintsTest::isTemporaryHint, new IOException("no hint today"));
+        directory.fail(FileOp.CREATE, MissingHintsTest::isTemporaryHint, new IOException("no hint today"));
         try (Stave store = open(directory)) {
             Set<String> others = new TreeSet<>(allHints);
             others.remove(HintFile.name(1));
@@ -185,9 +188,9 @@ class MissingHintsTest {
 
     /** Nothing is written any more when its force fails, so only the close is left to tell. */
     @Test
-    void aForceThatFailsIsToldAtTheLatestByTheClose() throws Exception {
+    void failedHintFsyncIsReportedNoLaterThanClose() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
-        directory.fail(Act.FORCE, MissingHintsTest::isTemporaryHint, new IOException("Input/output error"));
+        directory.fail(FileOp.FORCE, MissingHintsTest::isTemporaryHint, new IOException("Input/output error"));
         Stave store = open(directory);
         Background.await(() -> !store.health().writable());
         assertThrows(StoreFailedException.class, store::close);
@@ -196,9 +199,9 @@ class MissingHintsTest {
 
     /** A store that has stopped can still be read, so a snapshot says nothing of it. */
     @Test
-    void aSnapshotTellsNobodyThatAForceFailed() throws Exception {
+    void closeStillReportsFailedFsyncAfterASnapshot() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
-        directory.fail(Act.FORCE, MissingHintsTest::isTemporaryHint, new IOException("Input/output error"));
+        directory.fail(FileOp.FORCE, MissingHintsTest::isTemporaryHint, new IOException("Input/output error"));
         Stave store = open(directory);
         Background.await(() -> !store.health().writable());
         store.snapshot().close();
@@ -208,11 +211,11 @@ class MissingHintsTest {
 
     /** Without hints the tombstones would stay: nothing tells that no older segment has their keys. */
     @Test
-    void putsLeaveRoomForThemSoThatTheStoreCanBeEmptied() throws Exception {
+    void putsLeaveSpaceForMissingHints() throws Exception {
         int keys = storeOfLongKeysWithoutHints();
         GateDirectory directory = new GateDirectory(disk);
         Gate sealer = directory.hold(
-                Act.OPEN, name -> Thread.currentThread().getName().equals("stave-seal"));
+                FileOp.OPEN, name -> Thread.currentThread().getName().equals("stave-seal"));
         try (Stave store = Engine.open(directory, LONG_KEYS, false)) {
             sealer.awaitArrivals(1);
             assertThrows(StoreFullException.class, () -> {
@@ -233,7 +236,7 @@ class MissingHintsTest {
     }
 
     @Test
-    void theyTakeNothingThatIsKeptForDeletesWhereOthersTookTheRest() throws Exception {
+    void rebuildDoesNotUseTheDeleteReserve() throws Exception {
         int unused = storeOfLongKeysWithoutHints();
         disk.delete("RESERVE");
         // A merge and a hint fit in, but not beside what is kept for deletes.
@@ -280,12 +283,12 @@ class MissingHintsTest {
     }
 
     @Test
-    void memoryThatDoesNotDoForTidyingUpStopsNothing() throws Exception {
+    void outOfMemoryInCleanupDoesNotStopTheStore() throws Exception {
         disk.damage(StoreFiles.OLD_KEYDIR, new byte[100]);
         GateDirectory directory = new GateDirectory(disk);
-        Set<Act> refused = ConcurrentHashMap.newKeySet();
+        Set<FileOp> refused = ConcurrentHashMap.newKeySet();
         directory.rule((act, name, position, length) -> {
-            boolean tidying = (act == Act.DELETE && name.equals(StoreFiles.OLD_KEYDIR)) || act == Act.FORCE_NAMES;
+            boolean tidying = (act == FileOp.DELETE && name.equals(StoreFiles.OLD_KEYDIR)) || act == FileOp.FORCE_NAMES;
             if (tidying && Thread.currentThread().getName().equals("stave-seal") && refused.add(act)) {
                 throw new OutOfMemoryError("for this test");
             }
@@ -300,11 +303,11 @@ class MissingHintsTest {
     }
 
     @Test
-    void memoryThatDoesNotDoStopsNothing() throws Exception {
+    void outOfMemoryInRebuildDoesNotStopTheStore() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
         AtomicInteger refused = new AtomicInteger();
         directory.rule((act, name, position, length) -> {
-            if (act == Act.CREATE && name.endsWith(HintFile.SUFFIX + HintFile.TEMPORARY_SUFFIX)) {
+            if (act == FileOp.CREATE && name.endsWith(HintFile.SUFFIX + HintFile.TEMPORARY_SUFFIX)) {
                 refused.incrementAndGet();
                 throw new OutOfMemoryError("for this test");
             }

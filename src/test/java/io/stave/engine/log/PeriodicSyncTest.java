@@ -7,7 +7,7 @@ import io.stave.Options;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.SimulatedDirectory;
 import org.junit.jupiter.api.Test;
 
@@ -18,13 +18,13 @@ class PeriodicSyncTest {
      * writes would stay unforced.
      */
     @Test
-    void markerOfWritersThatNeverPauseIsLeftToTheirNextGroup() {
+    void syncMarkerOfBusyWritersJoinsTheirNextGroup() {
         Options options = Options.defaults().durability(Durability.OS);
         try (Stave store = Engine.open(new SimulatedDirectory(), options, true)) {
             store.put(new byte[1], new byte[100]);
             Stats.Commits before = store.stats().commits();
-            PeriodicSync sync = Inside.periodicSync(store);
-            sync.checks = PeriodicSync.MOST_CHECKS;
+            PeriodicSync sync = StoreInternals.periodicSync(store);
+            sync.checks = PeriodicSync.MAX_CHECKS;
             assertEquals(0, sync.markWhenIdle());
             Stats.Commits after = store.stats().commits();
             assertEquals(before.forces() + 1, after.forces());

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The hint that a segment of the log is sealed with is the one that its records alone make. */
+/** Tests that the hint written when a log segment is sealed equals one rebuilt from its records. */
 class SealedHintsTest {
 
     private final SimulatedDirectory directory = new SimulatedDirectory();
@@ -43,12 +43,12 @@ class SealedHintsTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @ParameterizedTest
     @EnumSource(Use.class)
-    void hintOfASealedSegmentIsTheOneThatItsRecordsMake(Use use) throws IOException {
+    void hintWrittenAtSealMatchesRebuiltHint(Use use) throws IOException {
         Options options = Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
         try (Stave store = Engine.open(directory, options, true)) {
             for (int i = 0; i < 1500; i++) {

@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** How a segment that was rolled away from gets its seal. */
+/** Tests the sealing of a segment after a roll. */
 class SealerTest {
 
     private static final Options OPTIONS = Options.defaults().segmentLength(4096);
@@ -29,7 +29,7 @@ class SealerTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     /** Fills the active segment, so that the next put rolls away from it. */
@@ -42,7 +42,7 @@ class SealerTest {
     }
 
     @Test
-    void rolledSegmentIsForcedAndListedWithItsLengthAndDigestAndHasAHint() throws IOException {
+    void rolledSegmentIsSyncedListedAndHasAHint() throws IOException {
         fill(1);
         fill(2);
         ListedSegment sealed = ManifestFile.read(directory).segments().get(0);
@@ -56,7 +56,7 @@ class SealerTest {
     }
 
     @Test
-    void segmentThatCouldNotBeSealedIsSealedWithTheNextOne() {
+    void failedSealIsRetriedWithTheNextSegment() {
         fill(1);
         // The first MANIFEST from here on is that of the seal, the second lists the next segment.
         failNextManifest();
@@ -69,7 +69,7 @@ class SealerTest {
 
     /** A sealed segment vouches for all before it: none may be sealed before an older one. */
     @Test
-    void noSegmentIsSealedBeforeAnOlderOne() {
+    void segmentsAreSealedInOrder() {
         fill(1);
         failNextManifest();
         fill(2);
@@ -85,7 +85,7 @@ class SealerTest {
     }
 
     @Test
-    void segmentWithoutAHintIsSealedAllTheSame() throws IOException {
+    void segmentIsSealedEvenIfItsHintFails() throws IOException {
         fill(1);
         long renames = 1;
         directory.failAt(renames, Fault.EIO.on(Fault.Call.RENAME));

@@ -29,7 +29,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.Silence;
 import java.io.IOException;
@@ -39,7 +39,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The segment that is created before the log needs it. */
+/** Tests the creation of the next segment before the log needs it. */
 class SegmentPreallocatorTest {
 
     private static final Options OPTIONS =
@@ -51,7 +51,7 @@ class SegmentPreallocatorTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     private static Stave open(StoreDirectory directory) {
@@ -80,7 +80,7 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void itIsListedWhileThereIsRoomInTheActiveOne() throws IOException {
+    void nextSegmentIsListedBeforeTheActiveOneIsFull() throws IOException {
         try (Stave store = open(directory)) {
             put(store, 1, 3);
             assertEquals(List.of(1L), listed());
@@ -89,7 +89,7 @@ class SegmentPreallocatorTest {
             assertEquals(1, store.stats().segments().size(), "the log has not come to it");
             AtomicInteger created = new AtomicInteger();
             directory.rule((act, name, position, length) -> {
-                if (act == Act.CREATE && GateDirectory.segment(name)) {
+                if (act == FileOp.CREATE && GateDirectory.segment(name)) {
                     created.incrementAndGet();
                 }
             });
@@ -100,7 +100,7 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void closeLeavesNoTraceOfIt() throws IOException {
+    void closeRemovesTheUnusedSegment() throws IOException {
         Stave store = open(directory);
         put(store, 1, 4);
         assertTrue(disk.list().contains(SECOND));
@@ -115,7 +115,7 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void afterACrashItIsDroppedWithoutAWord() throws IOException {
+    void unusedSegmentIsSilentlyDroppedAfterCrash() throws IOException {
         put(open(directory), 1, 4);
         SimulatedDirectory after = disk.crash(CrashState.everything());
         assertTrue(after.list().contains(SECOND));
@@ -130,12 +130,12 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void whatCannotBeCreatedAheadIsCreatedWhenItIsNeeded() throws IOException {
+    void failedPreallocationIsRetriedOnRoll() throws IOException {
         try (Stave store = open(directory)) {
             put(store, 1, 3);
             AtomicInteger failed = new AtomicInteger();
             GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
-                if (act == Act.CREATE && GateDirectory.segment(name)) {
+                if (act == FileOp.CREATE && GateDirectory.segment(name)) {
                     failed.incrementAndGet();
                     throw new IOException("Input/output error");
                 }
@@ -150,11 +150,11 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void forceThatFailsAheadStopsTheStore() {
+    void failedFsyncInPreallocationStopsTheStore() {
         Stave store = open(directory);
         put(store, 1, 3);
         directory.rule((act, name, position, length) -> {
-            if (act == Act.FORCE && name.equals(SECOND)) {
+            if (act == FileOp.FORCE && name.equals(SECOND)) {
                 throw new ForceFailedException(name, new IOException("Input/output error"));
             }
         });
@@ -166,11 +166,11 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void linkThatCouldNotBeWrittenIsWrittenByTheNextAppend() {
+    void failedLinkWriteIsRetriedByTheNextAppend() {
         Stave store = open(directory);
         put(store, 1, 4);
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
-            if (act == Act.WRITE && name.equals(SECOND) && position == SegmentHeader.LENGTH) {
+            if (act == FileOp.WRITE && name.equals(SECOND) && position == SegmentHeader.LENGTH) {
                 throw new IOException("Input/output error");
             }
         });
@@ -190,16 +190,16 @@ class SegmentPreallocatorTest {
      * it.
      */
     @Test
-    void segmentWithoutRecordsIsNobodysPredecessor() {
+    void emptySegmentIsNeverAPredecessor() {
         Stave store = open(directory);
         put(store, 1, 4);
         GateDirectory.Rule appends = directory.rule((act, name, position, length) -> {
-            if (act == Act.WRITE && name.equals(SECOND) && position > SegmentHeader.LENGTH) {
+            if (act == FileOp.WRITE && name.equals(SECOND) && position > SegmentHeader.LENGTH) {
                 throw new IOException("Input/output error");
             }
         });
         GateDirectory.Rule seals = directory.rule((act, name, position, length) -> {
-            if (act == Act.CREATE && name.equals("MANIFEST.tmp")) {
+            if (act == FileOp.CREATE && name.equals("MANIFEST.tmp")) {
                 throw new NoSpaceException(name, "No space left on device");
             }
         });
@@ -218,7 +218,7 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void writersDoNotWaitWhileThereIsRoom() throws Exception {
+    void writersDoNotWaitWhileTheActiveSegmentHasSpace() throws Exception {
         try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false)) {
             waitForTheSecond(store);
             assertEquals(1500, store.get(key(4)).length);
@@ -227,10 +227,10 @@ class SegmentPreallocatorTest {
 
     /** Up to twice its length. */
     @Test
-    void fullSegmentGoesOnWhileTheNextOneIsBeingCreated() throws Exception {
+    void fullSegmentGrowsWhileTheNextIsBeingCreated() throws Exception {
         Options growing = OPTIONS.segmentLength(32 << 20).durability(Durability.OS);
         try (Stave store = Engine.open(directory, growing, false)) {
-            Gate creation = directory.hold(Act.FORCE, SECOND::equals);
+            Gate creation = directory.hold(FileOp.FORCE, SECOND::equals);
             int put = 0;
             for (long bytes = 0; bytes + 200_020 <= 8 << 20; bytes += 200_020) {
                 store.put(key(put++), new byte[200_000]);
@@ -254,7 +254,7 @@ class SegmentPreallocatorTest {
 
     /** What dies in the active segment cannot be merged: a long batch must not make it long for what follows. */
     @Test
-    void smallPutsDoNotGoOnInASegmentThatALargeBatchHasMadeLong() {
+    void smallPutsLeaveSegmentEnlargedByALargeBatch() {
         try (Stave store = Engine.open(disk, OPTIONS.segmentLength(256 << 20), true)) {
             store.put(key(0), new byte[100]);
             Batch batch = new Batch();
@@ -270,7 +270,7 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void someLargeBatchesShareASegmentInALargeStore() {
+    void largeBatchesShareASegmentInALargeStore() {
         try (Stave store = Engine.open(disk, OPTIONS.segmentLength(256 << 20), true)) {
             byte[] value = new byte[1 << 20];
             for (int i = 0; i < 100; i++) {
@@ -287,7 +287,7 @@ class SegmentPreallocatorTest {
 
     /** Four forces take longer than half a segment: then there is a whole one. */
     @Test
-    void whereWritersHadToWaitOnceItIsCreatedEarlier() throws Exception {
+    void preallocationStartsEarlierAfterWritersWaited() throws Exception {
         try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false)) {
             waitForTheSecond(store);
             store.put(key(5), new byte[10]);
@@ -298,18 +298,18 @@ class SegmentPreallocatorTest {
 
     /** One that holds nothing may be dropped; what was created to follow it would follow nothing. */
     @Test
-    void nothingIsCreatedToFollowASegmentWithoutRecords() throws Exception {
+    void noSegmentIsPreallocatedAfterAnEmptyOne() throws Exception {
         Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false);
         waitForTheSecond(store);
         store.put(key(4), new byte[10]); // what is dead in the second segment has it merged
         Background.await(() -> disk(3));
         AtomicBoolean failing = new AtomicBoolean(true);
         directory.rule((act, name, position, length) -> {
-            if (failing.get() && act == Act.WRITE && name.compareTo(SECOND) > 0 && position > SegmentHeader.LENGTH) {
+            if (failing.get() && act == FileOp.WRITE && name.compareTo(SECOND) > 0 && position > SegmentHeader.LENGTH) {
                 throw new IOException("Input/output error");
             }
         });
-        Gate seal = directory.hold(Act.CREATE, "MANIFEST.tmp"::equals);
+        Gate seal = directory.hold(FileOp.CREATE, "MANIFEST.tmp"::equals);
         assertThrows(StoreIOException.class, () -> store.put(key(5), new byte[2500]));
         seal.awaitArrivals(1); // of the second segment, which stays active meanwhile
         assertThrows(StoreIOException.class, () -> store.put(key(5), new byte[2500]));
@@ -328,7 +328,7 @@ class SegmentPreallocatorTest {
 
     /** Has a writer wait for the second segment, and go on there. */
     private void waitForTheSecond(Stave store) throws Exception {
-        Gate creation = directory.hold(Act.FORCE, SECOND::equals);
+        Gate creation = directory.hold(FileOp.FORCE, SECOND::equals);
         store.put(key(1), new byte[2500]);
         store.put(key(2), new byte[100]);
         creation.awaitArrivals(1);
@@ -350,21 +350,21 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void failureOfABackgroundForceIsToldAtTheLatestByTheClose() {
+    void failedBackgroundFsyncIsReportedNoLaterThanClose() {
         Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), true);
         put(store, 1, 3);
         directory.fail(
-                Act.FORCE, SECOND::equals, new ForceFailedException(SECOND, new IOException("Input/output error")));
+                FileOp.FORCE, SECOND::equals, new ForceFailedException(SECOND, new IOException("Input/output error")));
         put(store, 4);
         assertThrows(StoreFailedException.class, store::close);
         assertEquals(List.of(), disk.leaks());
     }
 
     @Test
-    void fileThatCannotBeDeletedDoesNotSpoilTheClose() throws IOException {
+    void undeletableFileDoesNotFailTheClose() throws IOException {
         Stave store = open(directory);
         put(store, 1, 4);
-        directory.fail(Act.DELETE, SECOND::equals, new IOException("Operation not permitted"));
+        directory.fail(FileOp.DELETE, SECOND::equals, new IOException("Operation not permitted"));
         store.close();
         SimulatedDirectory left = disk.afterCrash(CrashState.everything());
         try (Stave again = open(left)) {

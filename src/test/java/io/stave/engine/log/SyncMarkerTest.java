@@ -12,12 +12,12 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Operation;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.QuietLog;
 import java.time.Duration;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A sync marker vouches for what was forced and for nothing more: or a crash would look like corruption, or corruption
+ * Tests that a sync marker covers exactly the synced data. Otherwise a crash could look like corruption, or corruption
  * like a crash (I4).
  */
 @ExtendWith(QuietLog.class)
@@ -45,7 +45,7 @@ class SyncMarkerTest {
 
     @BeforeEach
     void onlyGroupsBringMarkers() {
-        Inside.periodicSync(store).neverIdle();
+        StoreInternals.periodicSync(store).neverIdle();
     }
 
     private static byte[] key(int i) {
@@ -64,9 +64,9 @@ class SyncMarkerTest {
 
     /** What is appended while a force runs is not part of it. */
     @Test
-    void recordThatWasAppendedDuringTheForceIsNotSynced() throws InterruptedException {
+    void recordAppendedDuringFsyncIsNotMarkedSynced() throws InterruptedException {
         store.put(key(1), new byte[10], OS);
-        Gate force = directory.hold(Act.FORCE, FIRST::equals);
+        Gate force = directory.hold(FileOp.FORCE, FIRST::equals);
         store.put(key(2), new byte[10], SOON);
         force.awaitArrivals(1);
         store.put(key(3), new byte[10], OS);
@@ -102,7 +102,7 @@ class SyncMarkerTest {
      * corruption.
      */
     @Test
-    void newSegmentDoesNotMarkSyncedTheOneBeforeUnlessThatWasForced() throws InterruptedException {
+    void newSegmentDoesNotMarkUnsyncedPredecessorAsSynced() throws InterruptedException {
         Gate sealer = twoSegments();
         for (Operation lost : unsyncedWrites()) {
             SimulatedDirectory after = files.afterCrash(CrashState.without(lost.index()));
@@ -122,7 +122,7 @@ class SyncMarkerTest {
      * outlive it.
      */
     @Test
-    void lostTailOfASegmentTakesTheNextSegmentAlong() throws InterruptedException {
+    void lostTailAlsoDropsTheNextSegment() throws InterruptedException {
         Gate sealer = twoSegments();
         List<Operation> tail =
                 unsyncedWrites().stream().filter(op -> op.name().equals(FIRST)).toList();
@@ -140,7 +140,7 @@ class SyncMarkerTest {
     /** Two records in the first segment, two in the second, nothing forced, nothing sealed. */
     private Gate twoSegments() throws InterruptedException {
         store.put(key(1), new byte[1900], OS);
-        Gate sealer = directory.hold(Act.FORCE, FIRST::equals);
+        Gate sealer = directory.hold(FileOp.FORCE, FIRST::equals);
         store.put(key(2), new byte[1900], OS);
         store.put(key(3), new byte[1900], OS);
         store.put(key(4), new byte[1900], OS);
@@ -150,9 +150,9 @@ class SyncMarkerTest {
     }
 
     @Test
-    void newSegmentMarksSyncedTheOneBeforeIfThatWasForced() throws Exception {
+    void newSegmentMarksSyncedPredecessorAsSynced() throws Exception {
         store.put(key(1), new byte[3900]);
-        Gate sealer = directory.hold(Act.CREATE, name -> name.endsWith(".hint.tmp"));
+        Gate sealer = directory.hold(FileOp.CREATE, name -> name.endsWith(".hint.tmp"));
         store.put(key(2), new byte[100]);
         sealer.awaitArrivals(1);
         SimulatedDirectory after = files.afterCrash(CrashState.syncedOnly());

@@ -13,7 +13,7 @@ import io.stave.SegmentStats;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.common.Worker;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
@@ -35,7 +35,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The background merge, driven by the test: with the store inline nothing runs by itself. */
+/**
+ * Tests the background merge step by step. The store runs in inline mode, so nothing happens unless the test triggers
+ * it.
+ */
 @ExtendWith(QuietLog.class)
 class BackgroundMergeTest {
 
@@ -43,7 +46,7 @@ class BackgroundMergeTest {
     private static final Options OPTIONS =
             Options.defaults().segmentLength(SEGMENT).durability(Durability.OS);
 
-    private static final MergePolicy THRIFTY = MergePolicy.automatic().deadRatio(0.05);
+    private static final MergePolicy LOW_DEAD_RATIO = MergePolicy.automatic().deadRatio(0.05);
 
     private SimulatedDirectory directory = new SimulatedDirectory();
     private final Map<Integer, byte[]> expected = new HashMap<>();
@@ -57,7 +60,7 @@ class BackgroundMergeTest {
     }
 
     private static BackgroundMerge merge(Stave store) {
-        return Inside.backgroundMerge(store);
+        return StoreInternals.backgroundMerge(store);
     }
 
     /** Lets the background do all that it wants to do now; returns how many rounds that took. */
@@ -100,7 +103,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void overwritingForEverStaysWithinOneAndAHalfTimesTheLiveData() throws IOException {
+    void overwritesKeepSpaceAmplificationWithin150Percent() throws IOException {
         Stave store = open(directory, MergePolicy.automatic());
         SplittableRandom random = new SplittableRandom(1);
         for (int i = 0; i < 700; i++) {
@@ -138,7 +141,7 @@ class BackgroundMergeTest {
 
     /** A new key for each that goes: half of all records are tombstones. */
     @Test
-    void churnForEverReachesAFixedPoint() throws IOException {
+    void diskUsageConvergesUnderKeyChurn() throws IOException {
         Stave store = open(directory, MergePolicy.automatic());
         int live = 700;
         DiskUse use = use(store, 15_000, i -> {
@@ -155,7 +158,7 @@ class BackgroundMergeTest {
 
     /** Random keys put and deleted, so that tombstones, puts and older puts of a key lie everywhere. */
     @Test
-    void randomPutsAndDeletesReachAFixedPoint() throws IOException {
+    void diskUsageConvergesUnderRandomPutsAndDeletes() throws IOException {
         Stave store = open(directory, MergePolicy.automatic());
         SplittableRandom random = new SplittableRandom(2);
         DiskUse use = use(store, 20_000, i -> {
@@ -171,7 +174,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void nothingIsLeftOfWhatWasDeleted() throws IOException {
+    void deletedDataIsFullyReclaimed() throws IOException {
         Stave store = open(directory, MergePolicy.automatic());
         SplittableRandom random = new SplittableRandom(3);
         for (int i = 0; i < 5000; i++) {
@@ -196,7 +199,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void aSettledStoreIsLeftAlone() {
+    void settledStoreIsNotMergedAgain() {
         try (Stave store = open(directory, MergePolicy.automatic())) {
             SplittableRandom random = new SplittableRandom(4);
             for (int i = 0; i < 3000; i++) {
@@ -209,13 +212,13 @@ class BackgroundMergeTest {
             }
             assertTrue(settle(store) > 3);
             long operations = directory.operations();
-            assertEquals(Worker.NOT_BEFORE_WOKEN, merge(store).work());
+            assertEquals(Worker.UNTIL_WOKEN, merge(store).work());
             assertEquals(operations, directory.operations());
         }
     }
 
     @Test
-    void everyRoundMakesTheStoreShorterOrLearnsThatTombstonesMustStay() {
+    void everyRoundShrinksStoreOrEvaluatesTombstones() {
         try (Stave store = open(directory, MergePolicy.automatic())) {
             SplittableRandom random = new SplittableRandom(5);
             int rounds = 0;
@@ -239,7 +242,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void aRoundCopiesAboutOneSegmentAtTheMost() {
+    void roundCopiesAtMostAboutOneSegment() {
         try (Stave store = open(directory, MergePolicy.automatic())) {
             for (int i = 0; i < 2000; i++) {
                 put(store, i, i, 500);
@@ -259,7 +262,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void manySmallSegmentsBecomeOne() {
+    void manySmallSegmentsAreCombined() {
         for (int i = 0; i < 12; i++) {
             try (Stave store = open(directory, MergePolicy.automatic())) {
                 put(store, i, i, 100);
@@ -274,13 +277,13 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void underTheManualPolicyNothingIsMerged() {
+    void manualPolicyMergesNothing() {
         try (Stave store = open(directory, MergePolicy.manual())) {
             for (int i = 0; i < 1000; i++) {
                 put(store, i % 10, i, 500);
             }
             long operations = directory.operations();
-            assertEquals(Worker.NOT_BEFORE_WOKEN, merge(store).work());
+            assertEquals(Worker.UNTIL_WOKEN, merge(store).work());
             assertEquals(operations, directory.operations());
             assertEquals(0, store.stats().backPressure().totalNanos());
             assertFalse(store.merge().isEmpty(), "by hand it goes on working");
@@ -288,7 +291,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void withTheStoreInlineNothingRunsByItself() {
+    void inlineStoreNeverMergesOnItsOwn() {
         try (Stave store = open(directory, MergePolicy.automatic())) {
             for (int i = 0; i < 1000; i++) {
                 put(store, i % 10, i, 500);
@@ -298,7 +301,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void outsideItsHoursItWaitsForThem() {
+    void mergeWaitsForItsTimeWindow() {
         LocalTime now = LocalTime.now();
         MergePolicy later = MergePolicy.automatic().within(now.plusHours(2), now.plusHours(3));
         try (Stave store = open(directory, later)) {
@@ -316,15 +319,15 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void hoursMayReachOverMidnight() {
+    void timeWindowMaySpanMidnight() {
         LocalTime at10 = LocalTime.of(22, 0);
         LocalTime at4 = LocalTime.of(4, 0);
-        assertEquals(0, BackgroundMerge.untilOpen(at10, at4, LocalTime.of(23, 0)));
-        assertEquals(0, BackgroundMerge.untilOpen(at10, at4, LocalTime.of(3, 59)));
-        assertEquals(TimeUnit.HOURS.toNanos(18), BackgroundMerge.untilOpen(at10, at4, at4));
-        assertEquals(0, BackgroundMerge.untilOpen(at4, at10, LocalTime.of(8, 0)));
-        assertEquals(TimeUnit.HOURS.toNanos(5), BackgroundMerge.untilOpen(at4, at10, LocalTime.of(23, 0)));
-        assertEquals(0, BackgroundMerge.untilOpen(at4, at4, at10));
+        assertEquals(0, BackgroundMerge.untilWindowOpens(at10, at4, LocalTime.of(23, 0)));
+        assertEquals(0, BackgroundMerge.untilWindowOpens(at10, at4, LocalTime.of(3, 59)));
+        assertEquals(TimeUnit.HOURS.toNanos(18), BackgroundMerge.untilWindowOpens(at10, at4, at4));
+        assertEquals(0, BackgroundMerge.untilWindowOpens(at4, at10, LocalTime.of(8, 0)));
+        assertEquals(TimeUnit.HOURS.toNanos(5), BackgroundMerge.untilWindowOpens(at4, at10, LocalTime.of(23, 0)));
+        assertEquals(0, BackgroundMerge.untilWindowOpens(at4, at4, at10));
     }
 
     /** The name of a segment with much to gain. */
@@ -340,7 +343,7 @@ class BackgroundMergeTest {
     }
 
     private Stave halfDead(io.stave.engine.io.StoreDirectory where) {
-        Stave store = Engine.open(where, OPTIONS.mergePolicy(THRIFTY), true);
+        Stave store = Engine.open(where, OPTIONS.mergePolicy(LOW_DEAD_RATIO), true);
         for (int i = 0; i < 400; i++) {
             put(store, i, i, 500);
         }
@@ -351,20 +354,21 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void segmentThatCannotBeReadStopsNeitherTheOthersNorTheStore() {
+    void unreadableSegmentDoesNotStopMergesOrTheStore() {
         GateDirectory gate = new GateDirectory(directory);
         Stave store = halfDead(gate);
         String bad = deadest(store);
-        GateDirectory.Rule rule = gate.fail(GateDirectory.Act.READ, bad::equals, new IOException("Input/output error"));
+        GateDirectory.Rule rule =
+                gate.fail(GateDirectory.FileOp.READ, bad::equals, new IOException("Input/output error"));
         assertTrue(settle(store) > 3);
         List<String> left =
                 store.stats().segments().stream().map(SegmentStats::fileName).toList();
         assertTrue(left.contains(bad));
         assertTrue(store.stats().space().deadBytes() < 2 * SEGMENT, () -> store.stats()
                 .toString());
-        int reads = gate.count(GateDirectory.Act.READ, bad::equals);
+        int reads = gate.count(GateDirectory.FileOp.READ, bad::equals);
         settle(store);
-        assertEquals(reads, gate.count(GateDirectory.Act.READ, bad::equals), "it is not tried again and again");
+        assertEquals(reads, gate.count(GateDirectory.FileOp.READ, bad::equals), "it is not tried again and again");
         assertTrue(merge(store).work() <= TimeUnit.MINUTES.toNanos(1), "but some time later");
         assertFalse(store.stats().segments().get(0).damaged(), "an error is not damage");
         gate.remove(rule);
@@ -373,7 +377,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void damagedSegmentDoesNotStopTheOthers() throws IOException {
+    void corruptSegmentDoesNotBlockOtherMerges() throws IOException {
         Stave store = halfDead(directory);
         String bad = deadest(store);
         store.close();
@@ -381,7 +385,7 @@ class BackgroundMergeTest {
         byte[] content = damaged.content(bad);
         content[5000] ^= 1;
         damaged.damage(bad, content);
-        try (Stave again = open(damaged, THRIFTY)) {
+        try (Stave again = open(damaged, LOW_DEAD_RATIO)) {
             assertTrue(settle(again) > 3);
             SegmentStats segment = again.stats().segments().stream()
                     .filter(s -> s.fileName().equals(bad))
@@ -393,7 +397,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void failureOfAMergeIsTriedAgainLaterAndHarmsNothing() {
+    void failedMergeIsRetriedAfterBackoff() {
         Stave store = halfDead(directory);
         directory.failFrom(1, Fault.EIO.on(Fault.Call.CREATE));
         long wait = merge(store).work();
@@ -408,7 +412,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void planOfTheBackgroundSaysWhyTheRestIsLeftAlone() throws IOException {
+    void planExplainsWhySegmentsAreExcluded() throws IOException {
         try (Stave store = halfDead(directory)) {
             MergePlan plan = merge(store).choose(1);
             Set<Long> ids = new HashSet<>(plan.segmentIds());

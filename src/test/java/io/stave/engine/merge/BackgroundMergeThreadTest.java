@@ -20,7 +20,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
@@ -36,7 +36,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The background merge on its own thread: what wakes it, what ends it, and what it does to writers. */
+/** Tests the background merge thread: what wakes it, what stops it, and how it throttles writers. */
 @ExtendWith(QuietLog.class)
 class BackgroundMergeThreadTest {
 
@@ -44,7 +44,7 @@ class BackgroundMergeThreadTest {
     private static final int KEYS = 200;
 
     /** One of so many puts is joined by one of a key that is never written again. */
-    private static final int LIVING = 8;
+    private static final int PUTS_PER_PERMANENT_KEY = 8;
 
     private static final Options OPTIONS =
             Options.defaults().segmentLength(16 << 10).durability(Durability.OS);
@@ -83,10 +83,10 @@ class BackgroundMergeThreadTest {
 
     /** Nothing is written any more when its force fails, so only the close is left to tell. */
     @Test
-    void failureOfItsForceIsToldAtTheLatestByTheClose() {
+    void failedMergeFsyncIsReportedNoLaterThanClose() {
         Predicate<String> itsOwn = name -> onMergeThread() && GateDirectory.segment(name);
-        Gate gate = directory.hold(Act.FORCE, itsOwn);
-        directory.fail(Act.FORCE, itsOwn, new IOException("Input/output error"));
+        Gate gate = directory.hold(FileOp.FORCE, itsOwn);
+        directory.fail(FileOp.FORCE, itsOwn, new IOException("Input/output error"));
         Stave store = open(OPTIONS);
         putUntil(store, gate);
         directory.open(gate);
@@ -98,12 +98,12 @@ class BackgroundMergeThreadTest {
 
     /** A put has said that a force failed; that the merge meets the failure too is no news. */
     @Test
-    void closeDoesNotSayAgainWhatAPutHasSaid() {
-        Gate gate = directory.hold(Act.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
+    void closeDoesNotRepeatFailureAlreadyThrownByPut() {
+        Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
         Stave store = open(OPTIONS);
         putUntil(store, gate);
         Thread writer = Thread.currentThread();
-        directory.fail(Act.FORCE, name -> Thread.currentThread() == writer, new IOException("Input/output error"));
+        directory.fail(FileOp.FORCE, name -> Thread.currentThread() == writer, new IOException("Input/output error"));
         WriteOptions sync = WriteOptions.defaults().durability(Durability.SYNC);
         assertThrows(StoreFailedException.class, () -> store.put(key(0), new byte[1], sync));
         directory.open(gate);
@@ -118,20 +118,20 @@ class BackgroundMergeThreadTest {
      * all.
      */
     @Test
-    void memoryThatDoesNotDoForSeveralHandsIsLeftToOne() {
+    void mergeFallsBackToOneThreadWhenOutOfMemory() {
         assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "several threads take several processors");
         AtomicInteger refused = new AtomicInteger();
         directory.rule((act, name, position, length) -> {
             String thread = Thread.currentThread().getName();
-            if (thread.startsWith(THREAD) && act == Act.FORCE) {
+            if (thread.startsWith(THREAD) && act == FileOp.FORCE) {
                 LockSupport.parkNanos(5_000_000); // so that writers are held back
             }
-            if (thread.equals("stave-merge-helper") && act == Act.CREATE) {
+            if (thread.equals("stave-merge-helper") && act == FileOp.CREATE) {
                 refused.incrementAndGet();
                 throw new OutOfMemoryError("for this test");
             }
         });
-        Gate gate = directory.hold(Act.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
+        Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
         SplittableRandom random = new SplittableRandom(7); // so that much lives in each segment
         int[] last = new int[KEYS];
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(10);
@@ -166,7 +166,7 @@ class BackgroundMergeThreadTest {
     }
 
     @Test
-    void segmentsThatAreSealedAreMergedWithoutAnyCall() {
+    void sealedSegmentsAreMergedAutomatically() {
         Stave store = open(OPTIONS);
         for (int i = 0; i < 3000; i++) {
             put(store, i);
@@ -188,7 +188,7 @@ class BackgroundMergeThreadTest {
 
     /** Tombstones are short: much can die before a segment is full. */
     @Test
-    void deletesWakeIt() {
+    void deletesTriggerAMerge() {
         try (Stave store = open(OPTIONS)) {
             for (int i = 0; i < KEYS; i++) {
                 put(store, i);
@@ -201,7 +201,7 @@ class BackgroundMergeThreadTest {
     }
 
     @Test
-    void aStoreThatIsOpenedWithMuchToMergeIsMerged() throws IOException {
+    void existingGarbageIsMergedAfterOpen() throws IOException {
         try (Stave store = open(OPTIONS.mergePolicy(MergePolicy.manual()))) {
             for (int i = 0; i < 1000; i++) {
                 put(store, i);
@@ -214,7 +214,7 @@ class BackgroundMergeThreadTest {
     }
 
     @Test
-    void underTheManualPolicyThereIsNoThread() {
+    void manualPolicyStartsNoMergeThread() {
         try (Stave store = open(OPTIONS.mergePolicy(MergePolicy.manual()))) {
             for (int i = 0; i < 1000; i++) {
                 put(store, i);
@@ -225,7 +225,7 @@ class BackgroundMergeThreadTest {
     }
 
     @Test
-    void aStoreThatHasNothingToMergeHasNoThread() throws IOException {
+    void noMergeThreadStartsWithoutGarbage() throws IOException {
         try (Stave store = open(OPTIONS)) {
             put(store, 0);
         }
@@ -242,7 +242,7 @@ class BackgroundMergeThreadTest {
     private static int putUntil(Stave store, Gate gate) {
         int i = 0;
         while (gate.arrived() == 0) {
-            if (i % LIVING == 0) {
+            if (i % PUTS_PER_PERMANENT_KEY == 0) {
                 store.put(living(i), Keys.value(i, 500));
             }
             put(store, i++);
@@ -256,8 +256,8 @@ class BackgroundMergeThreadTest {
     }
 
     @Test
-    void closeEndsARoundInTheMiddleAndItNeverHappened() throws Exception {
-        Gate gate = directory.hold(Act.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
+    void closeAbortsARunningRoundWithoutEffect() throws Exception {
+        Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
         Stave store = open(OPTIONS);
         int puts = putUntil(store, gate);
         Background<Boolean> closing = Background.start(store::close).awaitWaiting();
@@ -267,7 +267,7 @@ class BackgroundMergeThreadTest {
         assertEquals(List.of(), files.leaks());
         try (Stave reopened = Engine.open(files.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
             assertTrue(reopened.recoveryReport().clean());
-            for (int i = 0; i < puts; i += LIVING) {
+            for (int i = 0; i < puts; i += PUTS_PER_PERMANENT_KEY) {
                 assertArrayEquals(Keys.value(i, 500), reopened.get(living(i)), "living " + i);
                 reopened.delete(living(i));
             }
@@ -276,7 +276,7 @@ class BackgroundMergeThreadTest {
     }
 
     @Test
-    void closeDoesNotWaitForTheRateOfThePolicy() throws Exception {
+    void closeDoesNotWaitForTheRateLimit() throws Exception {
         Stave store = open(OPTIONS.mergePolicy(MergePolicy.automatic().bytesPerSecond(1)));
         putUntilTheMergeRests(store);
         Background.start(store::close).join();
@@ -285,7 +285,7 @@ class BackgroundMergeThreadTest {
     }
 
     @Test
-    void aMergeByHandDoesNotWaitForTheRateOfThePolicy() throws Exception {
+    void manualMergeDoesNotWaitForTheRateLimit() throws Exception {
         try (Stave store = open(OPTIONS.mergePolicy(MergePolicy.automatic().bytesPerSecond(1)))) {
             int puts = putUntilTheMergeRests(store);
             Background.start(store::merge).join();
@@ -308,8 +308,8 @@ class BackgroundMergeThreadTest {
     }
 
     @Test
-    void writersAreSlowedDownWhenMergingCannotKeepUpAndLetGoWhenItHas() {
-        Gate gate = directory.hold(Act.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
+    void writersAreThrottledUntilMergingCatchesUp() {
+        Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
         try (Stave store = open(OPTIONS)) {
             int i = 0;
             while (!store.stats().backPressure().engaged()) {
@@ -332,8 +332,8 @@ class BackgroundMergeThreadTest {
     }
 
     @Test
-    void deletesAreNotSlowedDown() {
-        Gate gate = directory.hold(Act.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
+    void deletesAreNotThrottled() {
+        Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
         try (Stave store = open(OPTIONS)) {
             for (int i = 0; !store.stats().backPressure().engaged(); i++) {
                 put(store, i);
@@ -349,9 +349,9 @@ class BackgroundMergeThreadTest {
 
     /** A merge that fails cannot help, however much is dead. */
     @Test
-    void nobodyIsSlowedDownForAMergeThatFails() {
+    void failingMergeDoesNotThrottleWriters() {
         directory.rule((act, name, position, length) -> {
-            if (act == Act.CREATE && GateDirectory.segment(name) && onMergeThread()) {
+            if (act == FileOp.CREATE && GateDirectory.segment(name) && onMergeThread()) {
                 throw new IOException("Input/output error");
             }
         });

@@ -12,18 +12,21 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 
-/** The histogram says when enough will have expired: never too early, and hardly too late. */
+/**
+ * Property tests: the histogram's estimate of when a given number of bytes will have expired is never early and only
+ * slightly late.
+ */
 class ExpiryHistogramProperties {
 
     private static final int LENGTH = 10;
 
     @Example
-    void nothingThatExpiresIsNeverEnough() {
+    void emptyHistogramReturnsZero() {
         assertEquals(0, new ExpiryHistogram().delayUntil(1));
     }
 
     @Property(tries = 1000)
-    void enoughHasExpiredAfterTheDelayAndNotMuchEarlier(
+    void delayIsNeverEarlyAndOnlySlightlyLate(
             @ForAll("delays") List<Long> delays, @ForAll @IntRange(min = 1, max = 300) int enough) {
         ExpiryHistogram histogram = new ExpiryHistogram();
         delays.forEach(delay -> histogram.add(delay, LENGTH));

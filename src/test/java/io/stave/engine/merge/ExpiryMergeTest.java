@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A merge gives back the space of what has expired, and never brings back what that had hidden (I6). */
+/** Tests that a merge reclaims expired records and never resurrects the older values that they shadow (I6). */
 class ExpiryMergeTest {
 
     private static final long START = 1_700_000_000_000L;
@@ -48,7 +48,7 @@ class ExpiryMergeTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @AfterEach
@@ -96,7 +96,7 @@ class ExpiryMergeTest {
     // ---- space
 
     @Test
-    void mergeDropsWhatHasExpired() {
+    void mergeDropsExpiredRecords() {
         for (int i = 0; i < 100; i++) {
             store.put(key("k" + i), new byte[100], SECOND);
         }
@@ -119,7 +119,7 @@ class ExpiryMergeTest {
     }
 
     @Test
-    void planSeesWhatHasExpiredInTheSegmentThatIsWrittenTo() {
+    void planIncludesExpiredRecordsOfTheActiveSegment() {
         store.put(key("a"), OLD, SECOND);
         store.put(key("b"), OLD);
         long dead = store.stats().space().deadBytes();
@@ -144,7 +144,7 @@ class ExpiryMergeTest {
     }
 
     @Test
-    void mergeKeepsExpiriesThatAreToCome() {
+    void mergePreservesFutureExpiries() {
         store.put(key("a"), OLD, SECOND);
         store.put(key("dead"), OLD);
         store.put(key("dead"), OLD);
@@ -161,7 +161,7 @@ class ExpiryMergeTest {
     }
 
     @Test
-    void mergeOfEverythingLeavesNothingOfWhatHasExpired() {
+    void fullMergeRemovesAllExpiredRecords() {
         hideAnOldValue();
         clock.advance(1000);
         MergeReport report = store.merge();
@@ -173,7 +173,7 @@ class ExpiryMergeTest {
 
     /** Endless overwriting, deleting and expiring needs no more room than what is alive and a little more. */
     @Test
-    void spaceConverges() {
+    void diskUsageConverges() {
         Random random = new Random(1);
         options = options.durability(Durability.OS);
         powerCut();
@@ -218,7 +218,7 @@ class ExpiryMergeTest {
      * overwritten.
      */
     @Test
-    void mergeOfEverythingLeavesNothingOfWhatWasDeletedBeforeItExpired() {
+    void fullMergeRemovesRecordsDeletedBeforeExpiry() {
         store.put(key("k"), OLD);
         store.put(key("k"), NEW, SECOND.expiry(Instant.MAX));
         store.put(key("l"), OLD, SECOND);
@@ -238,7 +238,7 @@ class ExpiryMergeTest {
      * A put with an expiry that was overwritten in its segment is not in the hint, so after an open nobody knows of it.
      */
     @Test
-    void whatAMergeFindsUnexpectedlyIsJudgedAllTheSame() {
+    void overwrittenExpiringPutLeavesNoTombstone() {
         store.put(key("k"), OLD, SECOND);
         store.put(key("k"), OLD);
         fill("f1");
@@ -254,7 +254,7 @@ class ExpiryMergeTest {
 
     /** A tombstone that was overwritten in its segment is not in the hint either, and counts as dead bytes. */
     @Test
-    void anOverwrittenTombstoneThatNoHintTellsOfGoesInOneMerge() throws IOException {
+    void overwrittenTombstoneNotInHintIsDroppedInOneMerge() throws IOException {
         store.put(key("k"), OLD);
         store.delete(key("k"));
         store.put(key("k"), OLD);
@@ -279,7 +279,7 @@ class ExpiryMergeTest {
     // ---- I6
 
     @Test
-    void olderPutInASegmentThatIsNotAnInputNeverComesBack() {
+    void olderPutOutsideTheMergeIsNeverResurrected() {
         hideAnOldValue();
         clock.advance(1000);
         MergeReport report = store.merge(List.of(3L));
@@ -291,7 +291,7 @@ class ExpiryMergeTest {
 
     /** As above, but it expires after the sweep that a merge begins with, and so the merge itself meets it. */
     @Test
-    void whatExpiresDuringAMergeHidesOlderPutsToo() {
+    void recordExpiringDuringMergeStillShadowsOlderPuts() {
         hideAnOldValue();
         store.put(key("f1"), OLD);
         reopenWithAClockThatGoesOnWhenItWasAskedOnce();
@@ -302,7 +302,7 @@ class ExpiryMergeTest {
     }
 
     @Test
-    void whatExpiresDuringAMergeIsDroppedWhereItHidesNothing() {
+    void recordExpiringDuringMergeIsDroppedIfUnneeded() {
         store.put(key("k"), NEW, SECOND);
         store.put(key("f1"), OLD);
         store.put(key("f1"), OLD);
@@ -328,7 +328,7 @@ class ExpiryMergeTest {
      * ever counted.
      */
     @Test
-    void whatWasSweptByAClockThatWasAheadHidesOlderPuts() {
+    void recordSweptByFastClockStillShadowsOlderPuts() {
         hideAnOldValue();
         clock.set(Long.MAX_VALUE);
         store.planMerge();
@@ -339,7 +339,7 @@ class ExpiryMergeTest {
     }
 
     @Test
-    void mergeOfTheSegmentWithTheOldValueBringsNothingBack() {
+    void mergingTheOldValueDoesNotResurrectIt() {
         hideAnOldValue();
         clock.advance(1000);
         MergeReport report = store.merge(List.of(1L));
@@ -351,7 +351,7 @@ class ExpiryMergeTest {
     }
 
     @Test
-    void tombstoneThatTookThePlaceOfAPutGoesWhenNothingNeedsIt() {
+    void tombstoneForExpiredPutIsDroppedWhenUnneeded() {
         hideAnOldValue();
         clock.advance(1000);
         store.merge(List.of(3L));
@@ -364,7 +364,7 @@ class ExpiryMergeTest {
 
     /** A newer value hides the older ones itself, for as long as there is a record of it. */
     @Test
-    void whatHasExpiredAndWasReplacedNeedsNoTombstone() {
+    void overwrittenExpiredRecordNeedsNoTombstone() {
         hideAnOldValue();
         clock.advance(1000);
         store.planMerge();
@@ -380,7 +380,7 @@ class ExpiryMergeTest {
 
     /** Whether it was swept or deleted cannot be told any more, so it is taken for the worse. */
     @Test
-    void aDeletedPutWithAnExpiryHidesOlderPuts() {
+    void deletedExpiringPutStillShadowsOlderPuts() {
         hideAnOldValue();
         assertTrue(store.delete(key("k")) > 0); // segment 5
         fill("f3");
@@ -391,7 +391,7 @@ class ExpiryMergeTest {
     }
 
     @Test
-    void aPutThatOvertakesTheMergeStays() throws IOException {
+    void putDuringTheMergeWins() throws IOException {
         hideAnOldValue();
         store.close();
         directory = directory.afterCrash(CrashState.syncedOnly());
@@ -400,7 +400,7 @@ class ExpiryMergeTest {
         clock.advance(1000);
         boolean[] put = {false};
         gated.rule((act, name, position, length) -> {
-            if (act == GateDirectory.Act.CREATE && name.endsWith(".hint.tmp") && !put[0]) {
+            if (act == GateDirectory.FileOp.CREATE && name.endsWith(".hint.tmp") && !put[0]) {
                 put[0] = true;
                 store.put(key("k"), new byte[70]);
             }
@@ -415,7 +415,7 @@ class ExpiryMergeTest {
 
     /** Wherever the machine goes down in a merge, and whatever the clock shows at the next open. */
     @Test
-    void crashInAMergeBringsNoOlderPutBack() {
+    void crashDuringMergeResurrectsNoOlderPut() {
         for (List<Long> inputs : List.of(List.of(3L), List.of(1L), List.of(1L, 3L), List.of(2L, 3L))) {
             for (boolean sweptLongBefore : new boolean[] {true, false}) {
                 directory = new SimulatedDirectory();
@@ -468,7 +468,7 @@ class ExpiryMergeTest {
      * same.
      */
     @Test
-    void recoveryFromHintsAndFromScansAgreeOnWhatTookThePlaceOfExpiredPuts() throws IOException {
+    void hintAndScanRecoveryAgreeOnExpiryTombstones() throws IOException {
         hideAnOldValue();
         clock.advance(1000);
         List<Long> outputs = store.merge(List.of(3L)).outputs();

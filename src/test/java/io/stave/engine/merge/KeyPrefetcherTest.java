@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Keys ahead of a walk are touched once each, and bytes that are no records harm nobody. */
+/** Tests that keys ahead of a scan are prefetched once each, and that invalid bytes are harmless. */
 class KeyPrefetcherTest {
 
     private static final KeyHash HASH = new KeyHash(1, 2);
@@ -56,7 +56,7 @@ class KeyPrefetcherTest {
     }
 
     @Test
-    void eachKeyIsTouchedOnceAndSixteenTogether() throws IOException {
+    void keysArePrefetchedOnceInBatchesOf16() throws IOException {
         for (int segment = 1; segment <= 2; segment++) {
             LogFile log = new LogFile(segment, 1);
             List<Long> expected = new ArrayList<>();
@@ -73,7 +73,7 @@ class KeyPrefetcherTest {
     }
 
     @Test
-    void whatIsNoRecordIsNotActedUpon() throws IOException {
+    void invalidRecordsAreIgnored() throws IOException {
         Random random = new Random(5);
         for (int round = 0; round < 2_000; round++) {
             LogFile log = new LogFile(1, 1).put(1, "key", "value");

@@ -13,14 +13,17 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 
-/** After a merge the keydir points at the copies, however it learnt where they lie (I7). */
+/**
+ * Tests that the keydir points at the copies after a merge, whether their locations come from the hint or from the
+ * output (I7).
+ */
 class LocationUpdaterTest extends MergeStores {
 
     private final SimulatedDirectory files = new SimulatedDirectory();
@@ -47,8 +50,8 @@ class LocationUpdaterTest extends MergeStores {
         List<Long> ids = ids(store);
         boolean[] committed = new boolean[1];
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
-            committed[0] |= act == Act.RENAME && name.startsWith("MANIFEST");
-            if (committed[0] && act == Act.OPEN) {
+            committed[0] |= act == FileOp.RENAME && name.startsWith("MANIFEST");
+            if (committed[0] && act == FileOp.OPEN) {
                 openedAfterCommit.add(name.substring(name.indexOf('.')));
             }
         });
@@ -58,7 +61,7 @@ class LocationUpdaterTest extends MergeStores {
     }
 
     @Test
-    void hintTellsWhereCopiesAreWithoutAReadOfThem() {
+    void locationsComeFromHintWithoutReadingTheOutput() {
         Stave store = overwritten();
         merge(store);
         assertEquals(Set.of(".hint"), openedAfterCommit);
@@ -68,10 +71,10 @@ class LocationUpdaterTest extends MergeStores {
     }
 
     @Test
-    void copyIsReadIfItsHintCannotBe() {
+    void outputIsScannedIfItsHintIsUnreadable() {
         Stave store = overwritten();
         GateDirectory.Rule rule =
-                directory.fail(Act.READ, name -> name.endsWith(".hint"), new IOException("Input/output error"));
+                directory.fail(FileOp.READ, name -> name.endsWith(".hint"), new IOException("Input/output error"));
         merge(store);
         directory.remove(rule);
         check(store);
@@ -81,12 +84,12 @@ class LocationUpdaterTest extends MergeStores {
 
     /** The merge is committed, so the store would have to stop. */
     @Test
-    void copyIsReadEvenIfNoFileCanBeOpened() {
+    void outputIsScannedEvenIfNoFileCanBeOpened() {
         Stave store = overwritten();
         boolean[] committed = new boolean[1];
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
-            committed[0] |= act == Act.RENAME && name.startsWith("MANIFEST");
-            if (committed[0] && act == Act.OPEN) {
+            committed[0] |= act == FileOp.RENAME && name.startsWith("MANIFEST");
+            if (committed[0] && act == FileOp.OPEN) {
                 throw new IOException("Too many open files");
             }
         });
@@ -98,10 +101,10 @@ class LocationUpdaterTest extends MergeStores {
     }
 
     @Test
-    void copyIsReadIfItHasNoHint() {
+    void outputIsScannedIfItHasNoHint() {
         Stave store = overwritten();
-        GateDirectory.Rule rule =
-                directory.fail(Act.CREATE, name -> name.endsWith(".hint.tmp"), new IOException("Input/output error"));
+        GateDirectory.Rule rule = directory.fail(
+                FileOp.CREATE, name -> name.endsWith(".hint.tmp"), new IOException("Input/output error"));
         merge(store);
         directory.remove(rule);
         check(store);
@@ -113,7 +116,7 @@ class LocationUpdaterTest extends MergeStores {
      * knows the put.
      */
     @Test
-    void tombstoneBesideANewerPutOfItsKeyDoesNotTakeItsPlace() {
+    void tombstoneDoesNotReplaceNewerPutOfItsKey() {
         Stave store = Engine.open(directory, OPTIONS, true);
         store.put(key("again"), Keys.value(1, 1960));
         store.put(key("x1"), Keys.value(2, 1960));

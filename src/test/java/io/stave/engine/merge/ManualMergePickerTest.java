@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Which segments are worth a merge. */
+/** Tests which segments a manual merge selects. */
 class ManualMergePickerTest {
 
     private static final int HEADER = 64;
@@ -45,7 +45,7 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void segmentOfLiveRecordsOnlyIsLeftAlone() {
+    void fullyLiveSegmentIsNotSelected() {
         MergePlan plan = plan(segment(1, 500, 0, 0, 1, 9));
         assertTrue(plan.isEmpty());
         assertEquals(0, plan.reclaimableBytes());
@@ -62,20 +62,20 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void activeSegmentCountsLikeASealedOne() {
+    void activeSegmentIsTreatedLikeASealedOne() {
         MergePlan plan = plan(segment(1, State.ACTIVE, 100, 7, 0, 1, 9, false, false));
         assertEquals(List.of(1L), plan.segmentIds());
     }
 
     @Test
-    void tombstonesCanGoWithTheDeadRecordsOfAllOlderSegments() {
+    void tombstonesAreReclaimableWithAllOlderGarbage() {
         MergePlan plan = plan(segment(1, 0, 50, 0, 1, 4), segment(2, 100, 0, 30, 5, 9));
         assertEquals(List.of(1L, 2L), plan.segmentIds());
         assertEquals(80, plan.reclaimableBytes());
     }
 
     @Test
-    void tombstonesThatNothingOlderCanNeedAreReasonEnough() {
+    void unneededTombstonesAloneJustifyAMerge() {
         assertEquals(
                 List.of(2L),
                 plan(segment(1, 100, 0, 0, 1, 4), segment(2, 100, 0, 30, 5, 9)).segmentIds());
@@ -86,7 +86,7 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void tombstonesStayWhileAnOlderSegmentWithDeadRecordsIsNotMerged() {
+    void tombstonesStayIfOlderGarbageIsNotMerged() {
         List<Candidate> segments = List.of(segment(1, 0, 50, 0, 1, 4), segment(2, 100, 0, 30, 5, 9));
         MergePlan plan = ManualMergePicker.plan(segments, Set.of(2L));
         assertTrue(plan.isEmpty());
@@ -94,13 +94,13 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void tombstonesStayWhileADamagedOlderSegmentKeepsItsDeadRecords() {
+    void tombstonesStayIfOlderGarbageIsInCorruptSegment() {
         Candidate damaged = segment(1, State.SEALED, 100, 50, 0, 1, 4, true, false);
         assertTrue(plan(damaged, segment(2, 100, 0, 30, 5, 9)).isEmpty());
     }
 
     @Test
-    void damagedSegmentIsNeverAnInput() {
+    void corruptSegmentIsNeverAnInput() {
         Candidate damaged = segment(1, State.SEALED, 100, 50, 0, 1, 4, true, false);
         MergePlan plan = plan(damaged);
         assertTrue(plan.isEmpty());
@@ -109,20 +109,20 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void tombstonesThatAMergeHasJudgedAreNotJudgedAgain() {
+    void evaluatedTombstonesAreNotEvaluatedAgain() {
         Candidate judged = segment(2, State.SEALED, 100, 0, 30, 5, 9, false, true);
         assertTrue(plan(segment(1, 100, 0, 0, 1, 4), judged).isEmpty());
     }
 
     @Test
-    void tombstonesAreJudgedAgainTogetherWithAnOlderSegmentThatIsMerged() {
+    void tombstonesAreReevaluatedWhenOlderSegmentMerges() {
         Candidate judged = segment(2, State.SEALED, 100, 0, 30, 5, 9, false, true);
         assertEquals(List.of(1L, 2L), plan(segment(1, 100, 60, 0, 1, 4), judged).segmentIds());
         assertEquals(List.of(3L), plan(judged, segment(3, 100, 60, 0, 10, 14)).segmentIds());
     }
 
     @Test
-    void judgedSegmentWithDeadBytesIsAnInputForTheirSake() {
+    void evaluatedSegmentIsStillSelectedForItsGarbage() {
         Candidate judged = segment(2, State.SEALED, 100, 9, 30, 5, 9, false, true);
         MergePlan plan = plan(judged);
         assertEquals(List.of(2L), plan.segmentIds());
@@ -139,7 +139,7 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void choosingASegmentThatDoesNotExistIsAnError() {
+    void unknownSegmentIdIsRejected() {
         List<Candidate> segments = List.of(segment(1, 0, 50, 0, 1, 4));
         IllegalArgumentException e =
                 assertThrows(IllegalArgumentException.class, () -> ManualMergePicker.plan(segments, Set.of(1L, 77L)));

@@ -14,18 +14,18 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * The heap is exhausted behind the commit of a merge, where the live set of the open store is no longer the one of the
- * MANIFEST (I6, I7).
+ * Tests heap exhaustion just after a merge commits, when the open store's live segments no longer match the MANIFEST
+ * (I6, I7).
  */
 class MergeMemoryTest extends MergeStores {
 
     @Test
-    void noMemoryBehindTheCommitStopsTheStoreAndBringsNothingBack() {
+    void outOfMemoryAfterCommitStopsStoreSafely() {
         SimulatedDirectory directory = new SimulatedDirectory();
         GateDirectory gated = new GateDirectory(directory);
         Stave store = Engine.open(gated, OPTIONS, true);
@@ -35,8 +35,8 @@ class MergeMemoryTest extends MergeStores {
         assertEquals(List.of(1L, 2L), ids(store));
         boolean[] committed = new boolean[1];
         GateDirectory.Rule exhausted = gated.rule((act, name, position, length) -> {
-            committed[0] |= act == Act.RENAME && name.equals(ManifestFile.TEMPORARY_NAME);
-            if (committed[0] && act == Act.OPEN) {
+            committed[0] |= act == FileOp.RENAME && name.equals(ManifestFile.TEMPORARY_NAME);
+            if (committed[0] && act == FileOp.OPEN) {
                 throw new OutOfMemoryError("no room for a window");
             }
         });

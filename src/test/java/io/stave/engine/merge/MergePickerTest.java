@@ -10,7 +10,7 @@ import io.stave.SegmentStats;
 import io.stave.SegmentStats.State;
 import io.stave.engine.disk.DiskPressure;
 import io.stave.engine.merge.ManualMergePicker.Candidate;
-import io.stave.engine.merge.MergePicker.Terms;
+import io.stave.engine.merge.MergePicker.Parameters;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -18,7 +18,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What the background merges next, and why not the rest. */
+/** Tests which segments the background merge selects, and the reasons it gives for excluding the others. */
 class MergePickerTest {
 
     private static final int HEADER = 64;
@@ -72,7 +72,7 @@ class MergePickerTest {
     }
 
     private static MergePlan next(MergePolicy policy, Candidate... segments) {
-        return MergePicker.next(List.of(segments), new Terms(policy, 0, LENGTH, 1, 1L << 40, DiskPressure.NONE));
+        return MergePicker.next(List.of(segments), new Parameters(policy, 0, LENGTH, 1, 1L << 40, DiskPressure.NONE));
     }
 
     private static String reason(MergePlan plan, long id) {
@@ -84,7 +84,7 @@ class MergePickerTest {
     }
 
     @Test
-    void belowEveryLimitNothingIsMerged() {
+    void nothingIsMergedBelowAllThresholds() {
         MergePlan plan = next(POLICY, segment(1, 8100, 1900), segment(2, 9000, 0));
         assertTrue(plan.isEmpty());
         assertEquals(0, plan.reclaimableBytes());
@@ -93,7 +93,7 @@ class MergePickerTest {
     }
 
     @Test
-    void atTheRatioOfAllTheDeadestIsMerged() {
+    void totalDeadRatioSelectsSegmentWithMostGarbage() {
         MergePlan plan = next(POLICY, segment(1, 8000, 2000), segment(2, 6000, 4000), segment(3, 9000, 1000));
         assertEquals(List.of(2L), plan.segmentIds());
         assertEquals(4000, plan.reclaimableBytes());
@@ -102,14 +102,14 @@ class MergePickerTest {
     }
 
     @Test
-    void deadBytesOfAllCountEvenIfTheirShareIsSmall() {
+    void totalDeadBytesTriggerMergeAtLowRatio() {
         Candidate[] segments = {segment(1, 9000, 1000), segment(2, 8500, 1500), segment(3, 9900, 0)};
         assertTrue(next(NONE.deadBytes(2501), segments).isEmpty());
         assertEquals(List.of(2L), next(NONE.deadBytes(2500), segments).segmentIds());
     }
 
     @Test
-    void shareOfOneSegmentCountsWhateverTheOthersHold() {
+    void segmentDeadRatioTriggersMergeOnItsOwn() {
         Candidate[] segments = {
             segment(1, 10_000, 0), segment(2, 4968, 5032), segment(3, 10_000, 0), segment(4, 5000, 4900)
         };
@@ -118,13 +118,13 @@ class MergePickerTest {
     }
 
     @Test
-    void deadBytesOfOneSegmentCountWhateverTheOthersHold() {
+    void segmentDeadBytesTriggerMergeOnTheirOwn() {
         Candidate[] segments = {segment(1, 10_000, 0), segment(2, 9000, 1000), segment(3, 9000, 999)};
         assertEquals(List.of(2L), next(NONE.segmentDeadBytes(1000), segments).segmentIds());
     }
 
     @Test
-    void aRoundCopiesNoMoreThanOneNewSegment() {
+    void roundCopiesAtMostOneNewSegment() {
         MergePlan plan = next(
                 POLICY, segment(1, 4000, 6000), segment(2, 4100, 5900), segment(3, 4200, 5800), segment(4, 1000, 1900));
         assertEquals(List.of(1L, 2L, 4L), sorted(plan), "the third would be too much, the fourth fits in beside");
@@ -132,20 +132,20 @@ class MergePickerTest {
     }
 
     @Test
-    void aSegmentLongerThanANewOneIsMergedAlone() {
+    void oversizedSegmentIsMergedAlone() {
         MergePlan plan = next(POLICY, segment(1, 50_000, 90_000), segment(2, 4100, 100));
         assertEquals(List.of(1L), plan.segmentIds());
     }
 
     @Test
-    void aLittleIsNotWorthAMerge() {
+    void smallGainIsNotMerged() {
         long little = LENGTH / 16 - 1;
         assertTrue(next(POLICY, segment(1, 0, little)).isEmpty());
         assertFalse(next(POLICY, segment(1, 0, little), segment(2, 0, 100)).isEmpty());
     }
 
     @Test
-    void whatIsNotSealedDamagedOrRefusedIsLeftAloneAndDoesNotCount() {
+    void activeCorruptAndExcludedSegmentsAreIgnored() {
         Candidate active = segment(1, State.ACTIVE, 0, 10_000, 0, true, null);
         Candidate refused = segment(2, State.SEALED, 0, 10_000, 0, true, "not today");
         Candidate damaged = damaged(segment(3, 0, 10_000));
@@ -157,7 +157,7 @@ class MergePickerTest {
     }
 
     @Test
-    void tombstonesCountWhenThoseThatAreDuePassAQuarterOfTheRatio() {
+    void dueTombstonesCountAboveAQuarterOfTheRatio() {
         Candidate few = tombstones(1, 9500, 0, 400, true);
         assertTrue(next(POLICY, few, segment(2, 8000, 2000)).isEmpty(), "dead bytes alone are 10 %");
         MergePlan plan = next(POLICY, tombstones(1, 6000, 0, 4000, true), segment(2, 9000, 1000));
@@ -168,14 +168,14 @@ class MergePickerTest {
     }
 
     @Test
-    void tombstonesThatAreNotDueAreCopiedAndBringNothing() {
+    void tombstonesThatAreNotDueCountAsLiveBytes() {
         MergePlan plan = next(POLICY, tombstones(1, 3000, 5000, 2000, false));
         assertEquals(5000, plan.reclaimableBytes());
         assertEquals(HEADER + 5000, plan.liveBytes());
     }
 
     @Test
-    void manySmallSegmentsAreMergedEvenIfNothingInThemIsDead() {
+    void manySmallSegmentsAreMergedWithoutGarbage() {
         Candidate[] seven = new Candidate[7];
         Arrays.setAll(seven, i -> segment(i + 1, 1000 + i, 0));
         assertTrue(next(POLICY, seven).isEmpty());
@@ -190,9 +190,9 @@ class MergePickerTest {
     }
 
     @Test
-    void amongVeryManySegmentsLongerOnesCountAsSmallToo() {
+    void smallSegmentLimitRisesWithVeryManySegments() {
         long length = 256 << 20;
-        Terms terms = new Terms(POLICY, 0, length, 1, 1L << 40, DiskPressure.NONE);
+        Parameters terms = new Parameters(POLICY, 0, length, 1, 1L << 40, DiskPressure.NONE);
         Candidate[] many = new Candidate[1_001];
         Arrays.setAll(many, i -> segment(i + 1, length / 5, 0));
         assertTrue(MergePicker.next(List.of(many).subList(1, 1_001), terms).isEmpty());
@@ -202,52 +202,53 @@ class MergePickerTest {
     }
 
     @Test
-    void aSegmentOfAMegabyteIsNotSmallInAStoreOfAGigabyte() {
+    void megabyteSegmentIsNotSmallInGigabyteStore() {
         Candidate[] early = new Candidate[12];
         Arrays.setAll(early, i -> segment(i + 1, (1 << 20) - 1000, 0));
-        Terms terms = new Terms(POLICY, 0, 60 << 20, 1, 1L << 40, DiskPressure.NONE);
+        Parameters terms = new Parameters(POLICY, 0, 60 << 20, 1, 1L << 40, DiskPressure.NONE);
         assertTrue(MergePicker.next(List.of(early), terms).isEmpty());
-        Terms larger = new Terms(POLICY, 0, 256 << 20, 1, 1L << 40, DiskPressure.NONE);
+        Parameters larger = new Parameters(POLICY, 0, 256 << 20, 1, 1L << 40, DiskPressure.NONE);
         assertEquals(12, MergePicker.next(List.of(early), larger).inputs().size());
     }
 
     @Test
-    void nearlyFullDiskLowersTheLimits() {
+    void nearlyFullDiskLowersTheThresholds() {
         Candidate[] segments = {segment(1, 9000, 900), segment(2, 9500, 400)};
         assertTrue(next(POLICY, segments).isEmpty());
-        MergePlan urgent =
-                MergePicker.next(List.of(segments), new Terms(POLICY, 0, LENGTH, 1, 1 << 20, DiskPressure.OF_PUTS));
+        MergePlan urgent = MergePicker.next(
+                List.of(segments), new Parameters(POLICY, 0, LENGTH, 1, 1 << 20, DiskPressure.OF_PUTS));
         assertEquals(List.of(1L), urgent.segmentIds());
     }
 
     @Test
-    void whereDeletesAreAboutToBeRefusedWhateverCanBeGainedIs() {
+    void anyGainIsMergedWhenDeletesAreAtRisk() {
         Candidate[] segments = {segment(1, 9000, 12), segment(2, 9500, 0)};
-        assertTrue(MergePicker.next(List.of(segments), new Terms(POLICY, 0, LENGTH, 1, 1 << 20, DiskPressure.OF_PUTS))
-                .isEmpty());
-        MergePlan plan =
-                MergePicker.next(List.of(segments), new Terms(POLICY, 0, LENGTH, 1, 1 << 20, DiskPressure.OF_DELETES));
+        assertTrue(
+                MergePicker.next(List.of(segments), new Parameters(POLICY, 0, LENGTH, 1, 1 << 20, DiskPressure.OF_PUTS))
+                        .isEmpty());
+        MergePlan plan = MergePicker.next(
+                List.of(segments), new Parameters(POLICY, 0, LENGTH, 1, 1 << 20, DiskPressure.OF_DELETES));
         assertEquals(List.of(1L), plan.segmentIds());
     }
 
     /** Nobody knows before which of them can go, nor what has expired without anything older. */
     @Test
-    void theRoomIsEnoughShouldAllTombstonesStay() {
+    void planFitsFreeSpaceEvenIfAllTombstonesStay() {
         Candidate[] segments = {tombstones(1, 0, 100, 3000, true), tombstones(2, 0, 90, 2900, true)};
         assertEquals(2, next(POLICY, segments).inputs().size());
-        Terms tight = new Terms(POLICY, 0, LENGTH, 1, 3100, DiskPressure.OF_PUTS);
+        Parameters tight = new Parameters(POLICY, 0, LENGTH, 1, 3100, DiskPressure.OF_PUTS);
         assertEquals(1, MergePicker.next(List.of(segments), tight).inputs().size());
-        Terms tighter = new Terms(POLICY, 0, LENGTH, 1, 2800, DiskPressure.OF_PUTS);
+        Parameters tighter = new Parameters(POLICY, 0, LENGTH, 1, 2800, DiskPressure.OF_PUTS);
         assertTrue(MergePicker.next(List.of(segments), tighter).isEmpty());
     }
 
     @Test
-    void whereRoomIsShortWhatHasTheLeastToCopyComesFirst() {
+    void lowSpacePrefersSegmentsWithLeastLiveData() {
         Candidate[] segments = {segment(1, 4000, 6000), segment(2, 900, 800)};
         assertEquals(1, next(POLICY, segments).segmentIds().get(0));
-        Terms tight = new Terms(POLICY, 0, LENGTH, 1, 4000, DiskPressure.OF_PUTS);
+        Parameters tight = new Parameters(POLICY, 0, LENGTH, 1, 4000, DiskPressure.OF_PUTS);
         assertEquals(List.of(2L), MergePicker.next(List.of(segments), tight).segmentIds());
-        Terms none = new Terms(POLICY, 0, LENGTH, 1, 0, DiskPressure.OF_PUTS);
+        Parameters none = new Parameters(POLICY, 0, LENGTH, 1, 0, DiskPressure.OF_PUTS);
         assertTrue(MergePicker.next(List.of(segments), none).isEmpty());
         assertEquals(
                 List.of(3L),
@@ -260,7 +261,7 @@ class MergePickerTest {
      * Carries out whatever is chosen, on paper, from many beginnings: each round gains something, and there is an end.
      */
     @Test
-    void everyPlanReclaimsSomethingAndThereIsAnEnd() {
+    void everyPlanReclaimsSpaceAndPlanningTerminates() {
         for (int seed = 0; seed < 2000; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             List<Candidate> segments = new ArrayList<>();
@@ -274,12 +275,12 @@ class MergePickerTest {
                         random.nextBoolean()));
             }
             DiskPressure pressure = DiskPressure.values()[random.nextInt(3)];
-            Terms terms = new Terms(POLICY, 0, LENGTH, 1, random.nextInt(4) == 0 ? 8000 : 1 << 30, pressure);
+            Parameters terms = new Parameters(POLICY, 0, LENGTH, 1, random.nextInt(4) == 0 ? 8000 : 1 << 30, pressure);
             carryOut(segments, terms, random, seed);
         }
     }
 
-    private static void carryOut(List<Candidate> segments, Terms terms, SplittableRandom random, int seed) {
+    private static void carryOut(List<Candidate> segments, Parameters terms, SplittableRandom random, int seed) {
         int rounds = 0;
         for (MergePlan plan = MergePicker.next(segments, terms);
                 !plan.isEmpty();

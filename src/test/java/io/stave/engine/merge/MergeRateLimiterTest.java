@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The rate of the policy, and giving way to reads, on a clock of the test's own. */
+/** Tests the merge rate limit and the backoff in favour of reads, using a manual clock. */
 public class MergeRateLimiterTest {
 
     private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
@@ -45,13 +45,13 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void withoutALimitItNeverRests() throws IOException {
+    void neverSleepsWithoutALimit() throws IOException {
         move(limiter(MergePolicy.automatic()), 100 << 20, 1000, 500);
         assertEquals(0, clock.slept);
     }
 
     @Test
-    void othersHaveTheProcessorAfterEachPiece() throws IOException {
+    void yieldsTheCpuAfterEachPiece() throws IOException {
         move(limiter(MergePolicy.automatic()), 100 * PIECE, 1000, 500);
         assertEquals(100, pauses);
         limiter(MergePolicy.automatic()).during(moved -> moved.accept(0));
@@ -59,14 +59,14 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void inAHurryItKeepsTheProcessor() throws IOException {
+    void urgentMergeDoesNotYieldTheCpu() throws IOException {
         hurry = true;
         move(limiter(MergePolicy.automatic()), 100 * PIECE, 1000, 500);
         assertEquals(0, pauses);
     }
 
     @Test
-    void bytesAreHeldToTheRate() throws IOException {
+    void throughputIsLimitedToTheRate() throws IOException {
         long started = clock.now;
         MergeRateLimiter limiter = limiter(MergePolicy.automatic().bytesPerSecond(1 << 20));
         move(limiter, 10 << 20, 1000, 500);
@@ -75,7 +75,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void timeInWhichNothingWasMovedIsNotSavedUp() throws IOException {
+    void idleTimeEarnsNoCredit() throws IOException {
         MergeRateLimiter limiter = limiter(MergePolicy.automatic().bytesPerSecond(1 << 20));
         move(limiter, 1 << 20, 1000, 500);
         clock.now += TimeUnit.MINUTES.toNanos(1);
@@ -85,14 +85,14 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void aCancelledMergeDoesNotRest() throws IOException {
+    void cancelledMergeDoesNotSleep() throws IOException {
         cancelled = true;
         move(limiter(MergePolicy.automatic().bytesPerSecond(1000)), 1 << 20, 1000, 500);
         assertEquals(0, clock.slept);
     }
 
     @Test
-    void aRestIsTakenInSlicesSoThatACloseIsNotKeptWaiting() throws IOException {
+    void sleepsInSlicesSoThatCloseIsNotDelayed() throws IOException {
         NanoClock cancelling = new NanoClock() {
             @Override
             public long nanos() {
@@ -118,7 +118,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void itGivesWayToReadsThatHaveBecomeMoreThanTwiceAsSlow() throws IOException {
+    void backsOffWhenReadLatencyMoreThanDoubles() throws IOException {
         quietReads(1000);
         long started = clock.now;
         move(limiter(MergePolicy.automatic()), 100 << 20, 10_000, 2500);
@@ -128,14 +128,14 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void readsThatAreALittleSlowerDoNotMatter() throws IOException {
+    void slightReadSlowdownIsIgnored() throws IOException {
         quietReads(1000);
         move(limiter(MergePolicy.automatic()), 100 << 20, 10_000, 1900);
         assertEquals(0, clock.slept);
     }
 
     @Test
-    void theFactorIsThePolicys() throws IOException {
+    void slowdownFactorComesFromThePolicy() throws IOException {
         quietReads(1000);
         move(limiter(MergePolicy.automatic().slowdown(Double.POSITIVE_INFINITY)), 10 << 20, 10_000, 100_000);
         assertEquals(0, clock.slept);
@@ -144,7 +144,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void itGoesOnAtFullSpeedWhenReadsAreFastAgain() throws IOException {
+    void resumesFullSpeedWhenReadLatencyRecovers() throws IOException {
         quietReads(1000);
         MergeRateLimiter limiter = limiter(MergePolicy.automatic());
         move(limiter, 10 << 20, 10_000, 5000);
@@ -156,7 +156,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void inAHurryItDoesNotGiveWayButKeepsTheRate() throws IOException {
+    void urgentMergeIgnoresReadsButKeepsTheRateLimit() throws IOException {
         quietReads(1000);
         hurry = true;
         move(limiter(MergePolicy.automatic()), 10 << 20, 10_000, 50_000);
@@ -167,7 +167,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void aFewReadsSayNothing() throws IOException {
+    void tooFewReadSamplesAreIgnored() throws IOException {
         latency.add(1000);
         latency.merging(true);
         for (int i = 0; i < 100; i++) {
@@ -177,7 +177,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void oneLongPauseDoesNotPassForSlowReads() {
+    void singleOutlierDoesNotCountAsSlowReads() {
         quietReads(1000);
         latency.merging(true);
         for (int i = 0; i < 50; i++) {

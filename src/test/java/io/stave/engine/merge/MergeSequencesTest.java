@@ -20,9 +20,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * The MANIFEST lists each output of a merge with the smallest and the largest sequence among its records: by the
- * smallest a tombstone is judged (I6), and by the largest a snapshot knows whether all of a segment was there in its
- * moment.
+ * Tests that the MANIFEST lists each merge output with its minimum and maximum sequence. The minimum decides whether a
+ * tombstone can be dropped (I6); the maximum tells a snapshot whether the whole segment predates it.
  */
 class MergeSequencesTest extends MergeStores {
 
@@ -31,7 +30,7 @@ class MergeSequencesTest extends MergeStores {
      * of the next.
      */
     @Test
-    void recordsOutOfOrderAreListedByTheSmallestAndTheLargestSequence() throws IOException {
+    void sequenceRangeIsCorrectForOutOfOrderRecords() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = open(directory)) {
             putBesideFiller(store, "a"); // segment 1
@@ -61,7 +60,7 @@ class MergeSequencesTest extends MergeStores {
     }
 
     @Test
-    void everyOutputOfManyMergesIsListedByTheSmallestAndTheLargestSequence() throws IOException {
+    void sequenceRangeIsCorrectAfterManyMerges() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = open(directory)) {
             for (int round = 0; round < 12; round++) {

@@ -14,7 +14,7 @@ import io.stave.engine.support.Silence;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 
-/** Stores for the tests of merges. */
+/** Store fixtures for the merge tests. */
 abstract class MergeStores {
 
     /** Nothing is merged but by the test. */
@@ -22,7 +22,7 @@ abstract class MergeStores {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     static Stave open(SimulatedDirectory directory) {

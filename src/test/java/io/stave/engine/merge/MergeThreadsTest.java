@@ -12,19 +12,19 @@ import io.stave.StaveException;
 import io.stave.StoreFailedException;
 import io.stave.StoreIOException;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentLink;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Replay;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.model.Held;
 import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -44,8 +44,8 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /**
- * A round of a merge that several threads work on: what holds for one holds for all (I6, I7), whatever happens to one
- * of them.
+ * Tests that a multi-threaded merge round gives the same guarantees as a single-threaded one (I6, I7), even if a worker
+ * fails.
  */
 class MergeThreadsTest extends MergeStores {
 
@@ -54,7 +54,7 @@ class MergeThreadsTest extends MergeStores {
     private static final int KEYS = 12;
 
     private static BackgroundMerge background(Stave store) {
-        return Inside.backgroundMerge(store);
+        return StoreInternals.backgroundMerge(store);
     }
 
     private static MergeCounters merge(Stave store) {
@@ -95,17 +95,17 @@ class MergeThreadsTest extends MergeStores {
         store.put(Keys.key(0), Keys.value(0, 10));
     }
 
-    private static Map<Integer, Held> contents(Stave store) {
+    private static Map<Integer, ModelValue> contents(Stave store) {
         return StoreModel.contents(store);
     }
 
     @Test
-    void roundOfSeveralHandsLosesNothingAndBringsNothingBack() {
+    void parallelRoundLosesAndResurrectsNothing() {
         for (int seed = 1; seed <= 10; seed++) {
             SimulatedDirectory files = new SimulatedDirectory();
             Stave store = open(files);
             fill(store, seed);
-            Map<Integer, Held> expected = contents(store);
+            Map<Integer, ModelValue> expected = contents(store);
             MergeCounters counters = merge(store);
             assertTrue(
                     counters.inputs.size() > 2 * THREADS && counters.outputs.size() > 1, counters.report()::toString);
@@ -136,7 +136,7 @@ class MergeThreadsTest extends MergeStores {
 
     /** Each thread waits here for the others, so they do work beside each other; and each gets as much to copy. */
     @Test
-    void handsShareTheWork() {
+    void workersShareTheInputs() {
         GateDirectory directory = new GateDirectory(new SimulatedDirectory());
         try (Stave store = Engine.open(directory, OPTIONS, true)) {
             fillSegmentsOfOneRecord(store);
@@ -145,7 +145,7 @@ class MergeThreadsTest extends MergeStores {
             directory.rule((act, name, position, length) -> {
                 Set<String> mine =
                         created.computeIfAbsent(Thread.currentThread(), thread -> ConcurrentHashMap.newKeySet());
-                if (act == Act.CREATE && GateDirectory.segment(name) && mine.add(name) && mine.size() == 1) {
+                if (act == FileOp.CREATE && GateDirectory.segment(name) && mine.add(name) && mine.size() == 1) {
                     await(together);
                 }
             });
@@ -167,10 +167,10 @@ class MergeThreadsTest extends MergeStores {
     }
 
     @Test
-    void crashAtAnyMomentOfSuchARoundLosesNothing() {
+    void crashAtAnyPointOfParallelRoundLosesNothing() {
         SimulatedDirectory recording = several().keepHistory();
         Stave store = open(recording);
-        Map<Integer, Held> expected = contents(store);
+        Map<Integer, ModelValue> expected = contents(store);
         int opened = recording.operations();
         MergeCounters counters = merge(store);
         assertTrue(counters.inputs.size() >= THREADS && counters.report().recordsDropped() > 3);
@@ -198,14 +198,14 @@ class MergeThreadsTest extends MergeStores {
     }
 
     @Test
-    void inputsThatTwoHandsCannotReadAreLeftOut() {
+    void unreadableInputsOfTwoWorkersAreExcluded() {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
         fill(store, 3);
-        Map<Integer, Held> expected = contents(store);
+        Map<Integer, ModelValue> expected = contents(store);
         Predicate<String> some = name -> GateDirectory.segment(name) && name.endsWith("5.seg");
-        GateDirectory.Rule rule = directory.fail(Act.READ, some, new IOException("Input/output error"));
+        GateDirectory.Rule rule = directory.fail(FileOp.READ, some, new IOException("Input/output error"));
         MergeCounters counters = merge(store);
         directory.remove(rule);
         assertFalse(counters.unreadable.isEmpty());
@@ -219,7 +219,7 @@ class MergeThreadsTest extends MergeStores {
     }
 
     @Test
-    void damagedInputsOfTwoHandsAreLeftOutAndToldOf() throws IOException {
+    void corruptInputsOfTwoWorkersAreExcludedAndReported() throws IOException {
         SimulatedDirectory files = new SimulatedDirectory();
         try (Stave store = open(files)) {
             fill(store, 4);
@@ -240,21 +240,21 @@ class MergeThreadsTest extends MergeStores {
     }
 
     @Test
-    void writeThatFailsInOneHandLeavesEverythingAsItWas() throws IOException {
+    void failedWriteInOneWorkerChangesNothing() throws IOException {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
         fillSegmentsOfOneRecord(store);
-        Map<Integer, Held> expected = contents(store);
+        Map<Integer, ModelValue> expected = contents(store);
         List<Long> before = ids(store);
         List<String> names = files.list();
         CyclicBarrier together = new CyclicBarrier(THREADS);
         Set<Thread> creating = ConcurrentHashMap.newKeySet();
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
-            if (act == Act.CREATE && GateDirectory.segment(name) && creating.add(Thread.currentThread())) {
+            if (act == FileOp.CREATE && GateDirectory.segment(name) && creating.add(Thread.currentThread())) {
                 await(together);
             }
-            if (act == Act.WRITE && onAnotherHand()) {
+            if (act == FileOp.WRITE && onAnotherHand()) {
                 throw new IOException("Input/output error");
             }
         });
@@ -270,35 +270,35 @@ class MergeThreadsTest extends MergeStores {
     }
 
     @Test
-    void forceThatFailsInOneHandStopsTheStore() {
+    void failedFsyncInOneWorkerStopsTheStore() {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
         fill(store, 6);
-        Map<Integer, Held> expected = contents(store);
-        directory.fail(Act.FORCE, GateDirectory::segment, new IOException("Input/output error"));
+        Map<Integer, ModelValue> expected = contents(store);
+        directory.fail(FileOp.FORCE, GateDirectory::segment, new IOException("Input/output error"));
         assertThrows(StoreFailedException.class, () -> merge(store));
         assertStopped(store, files, expected);
     }
 
     /** What the other one has met first would by itself only leave an input out (I8). */
     @Test
-    void forceThatFailsBesideAnInputThatCannotBeReadStopsTheStore() {
+    void failedFsyncStopsStoreDespiteConcurrentReadError() {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
         fillSegmentsOfOneRecord(store);
-        Map<Integer, Held> expected = contents(store);
+        Map<Integer, ModelValue> expected = contents(store);
         CountDownLatch forcing = new CountDownLatch(1);
         CompletableFuture<Thread> reading = new CompletableFuture<>();
         AtomicBoolean failed = new AtomicBoolean();
         directory.rule((act, name, position, length) -> {
-            if (act == Act.READ && onAnotherHand() && !reading.isDone()) {
+            if (act == FileOp.READ && onAnotherHand() && !reading.isDone()) {
                 await(forcing);
                 reading.complete(Thread.currentThread());
                 throw new IOException("Input/output error");
             }
-            if (act == Act.FORCE && GateDirectory.segment(name) && failed.compareAndSet(false, true)) {
+            if (act == FileOp.FORCE && GateDirectory.segment(name) && failed.compareAndSet(false, true)) {
                 forcing.countDown();
                 Thread other = reading.join();
                 Background.await(() -> !other.isAlive());
@@ -309,7 +309,7 @@ class MergeThreadsTest extends MergeStores {
         assertStopped(store, files, expected);
     }
 
-    private static void assertStopped(Stave store, SimulatedDirectory files, Map<Integer, Held> expected) {
+    private static void assertStopped(Stave store, SimulatedDirectory files, Map<Integer, ModelValue> expected) {
         assertFalse(store.health().lastForceSucceeded());
         assertThrows(StoreFailedException.class, () -> store.put(key("more"), new byte[1]));
         assertEquals(expected, contents(store));
@@ -331,13 +331,13 @@ class MergeThreadsTest extends MergeStores {
     }
 
     @Test
-    void closeEndsAllHands() throws Exception {
+    void closeStopsAllWorkers() throws Exception {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
         fillSegmentsOfOneRecord(store);
-        Map<Integer, Held> expected = contents(store);
-        GateDirectory.Gate gate = directory.hold(Act.CREATE, GateDirectory::segment);
+        Map<Integer, ModelValue> expected = contents(store);
+        GateDirectory.Gate gate = directory.hold(FileOp.CREATE, GateDirectory::segment);
         Background<MergeCounters> merging = Background.run(() -> merge(store));
         gate.awaitArrivals(THREADS);
         Background<Boolean> closing = Background.start(store::close).awaitWaiting();
@@ -352,12 +352,12 @@ class MergeThreadsTest extends MergeStores {
 
     /** With as many threads as there are inputs, and more. */
     @Test
-    void moreHandsThanInputsAreNotNeeded() {
+    void usesNoMoreWorkersThanInputs() {
         try (Stave store = open(new SimulatedDirectory())) {
             store.put(Keys.key(1), Keys.value(1, 3000));
             store.put(Keys.key(1), Keys.value(2, 3000));
             store.put(Keys.key(2), Keys.value(3, 3000));
-            Map<Integer, Held> expected = contents(store);
+            Map<Integer, ModelValue> expected = contents(store);
             MergeCounters counters = background(store).round(sealed(store), 64);
             assertEquals(2, counters.inputs.size());
             assertEquals(expected, contents(store));

@@ -14,21 +14,21 @@ import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StoreClosedException;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.engine.model.Held;
 import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** A merge gives back the space of dead records and loses nothing (I6, I7). */
+/** Tests that a merge reclaims dead records and loses nothing (I6, I7). */
 class MergerTest extends MergeStores {
 
     @Test
-    void mergeOfAllLeavesNothingDead() {
+    void fullMergeLeavesNoGarbage() {
         try (Stave store = open(several())) {
-            Map<Integer, Held> before = StoreModel.contents(store);
+            Map<Integer, ModelValue> before = StoreModel.contents(store);
             MergePlan plan = store.planMerge();
             MergeReport report = store.merge();
             assertEquals(before, StoreModel.contents(store));
@@ -101,7 +101,7 @@ class MergerTest extends MergeStores {
     }
 
     @Test
-    void partialMergeDropsTheTombstoneThatNobodyNeeds() {
+    void partialMergeDropsUnneededTombstone() {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = threeSegments(directory);
         MergeReport report = store.merge(List.of(1L, 3L));
@@ -118,7 +118,7 @@ class MergerTest extends MergeStores {
      * otherwise.
      */
     @Test
-    void mergeThatCouldDropNoTombstoneLeavesEverythingAsItIs() throws IOException {
+    void mergeThatCanDropNothingChangesNothing() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = open(directory);
         store.put(key("old"), new byte[10]);
@@ -139,7 +139,7 @@ class MergerTest extends MergeStores {
     }
 
     @Test
-    void outputsAreAsLongAsSegmentsAre() {
+    void outputsRespectTheSegmentLength() {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = open(directory)) {
             for (int i = 0; i < 40; i++) {
@@ -181,7 +181,7 @@ class MergerTest extends MergeStores {
     }
 
     @Test
-    void storeThatRunsOutOfRoomMergesInRounds() {
+    void mergeRunsInRoundsWhenSpaceIsLow() {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = open(directory)) {
             for (int i = 0; i < 60; i++) {
@@ -207,7 +207,7 @@ class MergerTest extends MergeStores {
     }
 
     @Test
-    void mergeOfAClosedStoreIsRefused() {
+    void mergeOfAClosedStoreIsRejected() {
         Stave store = open(new SimulatedDirectory());
         store.close();
         assertThrows(StoreClosedException.class, store::merge);
@@ -215,7 +215,7 @@ class MergerTest extends MergeStores {
     }
 
     @Test
-    void choosingASegmentThatDoesNotExistIsAnError() {
+    void unknownSegmentIdIsRejected() {
         try (Stave store = open(several())) {
             List<Long> before = ids(store);
             assertThrows(IllegalArgumentException.class, () -> store.merge(List.of(1L, 4711L)));
@@ -226,7 +226,7 @@ class MergerTest extends MergeStores {
 
     /** The copy of a tombstone that has to stay is no reason for the next merge. */
     @Test
-    void tombstoneThatAMergeKeptIsNotPlannedAgain() {
+    void keptTombstoneIsNotPlannedAgain() {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = open(directory);
         store.put(key("old"), new byte[10]);
@@ -242,7 +242,7 @@ class MergerTest extends MergeStores {
     }
 
     @Test
-    void tombstonesAreJudgedAnewWhenWhatNeededThemIsGone() {
+    void tombstonesAreReevaluatedOnceOlderDataIsGone() {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = open(directory);
         store.put(key("k"), new byte[3990]);

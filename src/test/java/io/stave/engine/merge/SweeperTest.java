@@ -11,8 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
-import io.stave.Proof;
 import io.stave.SegmentStats;
+import io.stave.TestDepth;
 import io.stave.engine.StoreCloser;
 import io.stave.engine.StoreComponents;
 import io.stave.engine.StoreOpener;
@@ -23,7 +23,7 @@ import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.Silence;
 import io.stave.engine.support.TestClock;
 import io.stave.engine.write.Write;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What has expired becomes dead bytes, segment by segment, at the times the sweeper asks for. */
+/** Tests that sweeps turn expired records into dead bytes, segment by segment, and when sweeps are scheduled. */
 class SweeperTest {
 
     private static final long START = 1_700_000_000_000L;
@@ -52,7 +52,7 @@ class SweeperTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @BeforeEach
@@ -106,7 +106,7 @@ class SweeperTest {
     }
 
     @Test
-    void whatHasExpiredBecomesDead() {
+    void expiredRecordsBecomeDeadBytes() {
         put("a", 100, START + 10);
         put("b", 100, START + 20);
         put("c", 100, START + 11);
@@ -131,7 +131,7 @@ class SweeperTest {
     }
 
     @Test
-    void whatWasOverwrittenIsNotCountedTwiceAndWhatTookItsPlaceStays() {
+    void overwrittenRecordIsCountedOnceAndNewOneStays() {
         put("a", 100, START + 10);
         put("a", 100, START + 15);
         put("b", 100, START + 10);
@@ -151,7 +151,7 @@ class SweeperTest {
     }
 
     @Test
-    void sweepsByHandLookAtTheSegmentThatIsWrittenTo() {
+    void manualSweepIncludesTheActiveSegment() {
         put("a", 100, START + 10);
         put("b", 100, START + 500);
         clock.set(START + 10);
@@ -170,7 +170,7 @@ class SweeperTest {
     }
 
     @Test
-    void aSegmentThatWasSweptByHandIsSweptWhenItIsSealed() {
+    void manuallySweptSegmentIsSweptAgainAfterSeal() {
         put("l", 100, START + 1_000_000);
         clock.set(START + 1);
         put("p", 100, START);
@@ -184,7 +184,7 @@ class SweeperTest {
     }
 
     @Test
-    void aSegmentThatIsNotSealedIsSweptTooButNotAllTheTime() {
+    void activeSegmentIsSweptAtALimitedRate() {
         for (int i = 0; i < 50; i++) {
             put(Character.toString('A' + i % 20), 10, START + i);
         }
@@ -204,8 +204,8 @@ class SweeperTest {
     /** Nobody calls anything, and the segment is never sealed: the clock goes on, or jumps, and that is found out. */
     @Tag("proof")
     @Test
-    void whatExpiresIsSweptInTheBackgroundWhateverThePolicy() throws IOException {
-        for (MergePolicy policy : Proof.some(List.of(MergePolicy.manual(), MergePolicy.automatic()), 2)) {
+    void backgroundSweepRunsUnderAnyMergePolicy() throws IOException {
+        for (MergePolicy policy : TestDepth.some(List.of(MergePolicy.manual(), MergePolicy.automatic()), 2)) {
             closing.close();
             files = new SimulatedDirectory();
             directory = new GateDirectory(files);
@@ -227,7 +227,7 @@ class SweeperTest {
 
     /** A sixteenth of the segment at a time: no timer for each key, and no busy loop. */
     @Test
-    void theNextSweepIsDueWhenASixteenthMoreHasExpired() {
+    void nextSweepIsDueWhenAnotherSixteenthExpires() {
         int records = 30;
         for (int i = 0; i < records; i++) {
             put(Character.toString('A' + i), 100, START + 1000 + 100L * i);
@@ -250,15 +250,15 @@ class SweeperTest {
         assertEquals((long) records * RECORD, segment(1).expiredBytes());
         assertEquals(START + 1000 + 100L * (records - 1), clock.millis(), "all had expired then, and not earlier");
         assertTrue(sweeps <= 17, sweeps + " sweeps");
-        int reads = directory.count(Act.READ, name -> true);
+        int reads = directory.count(FileOp.READ, name -> true);
         clock.advance(1_000_000);
         assertEquals(Segment.NO_EXPIRY, components.sweeper.sweep());
         components.sweeper.sweepAll();
-        assertEquals(reads, directory.count(Act.READ, name -> true), "there is nothing to look for");
+        assertEquals(reads, directory.count(FileOp.READ, name -> true), "there is nothing to look for");
     }
 
     @Test
-    void aClockThatJumpsFarAheadSweepsEverythingAtOnce() {
+    void forwardClockJumpSweepsEverythingAtOnce() {
         for (int i = 0; i < 20; i++) {
             put(Character.toString('A' + i), 100, START + 1 + (1L << i));
         }
@@ -273,7 +273,7 @@ class SweeperTest {
     }
 
     @Test
-    void aClockThatJumpsBackPutsSweepsOff() {
+    void backwardClockJumpPostponesSweeps() {
         put("a", 100, START + 10);
         seal();
         clock.set(-START);
@@ -284,7 +284,7 @@ class SweeperTest {
     }
 
     @Test
-    void earliestExpiriesAreKnownAfterAnOpenFromHintsAndFromScans() throws IOException {
+    void earliestExpiryIsRecoveredFromHintsAndScans() throws IOException {
         put("a", 100, START + 10);
         put("b", 100, START + 2000);
         put("c", 100, RecordFormat.NO_EXPIRY);
@@ -304,7 +304,7 @@ class SweeperTest {
     }
 
     @Test
-    void timesAtTheEndsOfTheCalendarAreTimesLikeAnyOther() {
+    void extremeTimestampsAreHandled() {
         clock.set(Long.MIN_VALUE + 5);
         put("a", 100, Long.MIN_VALUE + 5);
         put("b", 100, Long.MAX_VALUE - 1);
@@ -320,7 +320,7 @@ class SweeperTest {
     }
 
     @Test
-    void inASegmentWithoutHintWhatWasOverwrittenIsNotTakenForWhatIsThere() throws IOException {
+    void scanWithoutHintIgnoresOverwrittenRecords() throws IOException {
         put("a", 100, START + 10);
         put("a", 100, START + 900);
         seal();
@@ -331,7 +331,7 @@ class SweeperTest {
     }
 
     @Test
-    void aSegmentWithoutHintIsScanned() throws IOException {
+    void segmentWithoutHintIsScanned() throws IOException {
         put("a", 100, START + 10);
         put("b", 100, START + 2000);
         seal();
@@ -343,12 +343,12 @@ class SweeperTest {
 
     /** Whatever cannot be read: it is tried again, but not at once. */
     @Test
-    void aSegmentThatCannotBeReadIsTriedAgainAnHourLater() {
+    void unreadableSegmentIsRetriedAfterAnHour() {
         put("a", 100, START + 10);
         seal();
         clock.set(START + 10);
         GateDirectory.Rule unreadable =
-                directory.fail(Act.OPEN, name -> name.startsWith("0000000000000001"), new IOException("of a test"));
+                directory.fail(FileOp.OPEN, name -> name.startsWith("0000000000000001"), new IOException("of a test"));
         assertEquals(START + 10 + 3_600_000, components.sweeper.sweep());
         assertEquals(0, segment(1).expiredBytes());
         directory.remove(unreadable);
@@ -362,12 +362,12 @@ class SweeperTest {
 
     /** Otherwise its expired keys would stay for as long as the store is open. */
     @Test
-    void aSegmentForWhichThereWasNoMemoryIsStillDue() {
+    void segmentStaysDueAfterOutOfMemory() {
         put("a", 100, START + 10);
         seal();
         clock.set(START + 10);
         GateDirectory.Rule noMemory = directory.rule((act, name, position, length) -> {
-            if (act == Act.OPEN) {
+            if (act == FileOp.OPEN) {
                 throw new OutOfMemoryError("for this test");
             }
         });
@@ -378,7 +378,7 @@ class SweeperTest {
     }
 
     @Test
-    void ofADamagedSegmentWithoutHintThatIsSweptWhichCanBeRead() throws IOException {
+    void readablePartOfCorruptSegmentIsSwept() throws IOException {
         put("a", 100, START + 10);
         put("b", 100, START + 10);
         seal();
@@ -392,13 +392,13 @@ class SweeperTest {
     }
 
     @Test
-    void aPutThatComesDuringASweepStays() {
+    void putDuringASweepSurvives() {
         put("a", 100, START + 10);
         seal();
         clock.set(START + 10);
         GateDirectory.Rule[] rule = new GateDirectory.Rule[1];
         rule[0] = directory.rule((act, name, position, length) -> {
-            if (act == Act.READ && name.endsWith("1.hint")) {
+            if (act == FileOp.READ && name.endsWith("1.hint")) {
                 directory.remove(rule[0]);
                 put("a", 200, START + 900);
             }
@@ -410,7 +410,7 @@ class SweeperTest {
 
     /** Between the copy of a record and the swing of the keydir: then the copy is dead, and nothing points at it. */
     @Test
-    void aSweepInTheMiddleOfAMergeTakesItsCopiesForWhatTheyAre() throws IOException {
+    void recordSweptDuringMergeIsDeadInTheOutput() throws IOException {
         put("a", 100, START + 10);
         put("b", 100, RecordFormat.NO_EXPIRY);
         put("dead", 100, RecordFormat.NO_EXPIRY);
@@ -418,7 +418,7 @@ class SweeperTest {
         seal();
         boolean[] swept = {false};
         directory.rule((act, name, position, length) -> {
-            if (act == Act.CREATE && name.endsWith(".hint.tmp") && !swept[0]) {
+            if (act == FileOp.CREATE && name.endsWith(".hint.tmp") && !swept[0]) {
                 swept[0] = true;
                 clock.set(START + 10);
                 components.sweeper.sweep();
@@ -443,7 +443,7 @@ class SweeperTest {
     }
 
     @Test
-    void whatAMergeHasCopiedIsSweptWhenItExpires() {
+    void mergeOutputIsSweptWhenItExpires() {
         put("a", 100, START + 10);
         put("b", 100, START + 5);
         seal();
@@ -457,11 +457,11 @@ class SweeperTest {
     }
 
     @Test
-    void closeEndsASweepThatIsRunning() throws Exception {
+    void closeCancelsARunningSweep() throws Exception {
         put("a", 100, START + 10);
         seal();
         clock.set(START + 10);
-        GateDirectory.Gate gate = directory.hold(Act.READ, name -> name.endsWith("1.hint"));
+        GateDirectory.Gate gate = directory.hold(FileOp.READ, name -> name.endsWith("1.hint"));
         Background<Long> sweep = Background.run(components.sweeper::sweep);
         gate.awaitArrivals(1);
         Background<Boolean> close = Background.start(closing::close).awaitWaiting();
@@ -469,13 +469,13 @@ class SweeperTest {
         directory.open(gate);
         close.join();
         assertEquals(START + 10, sweep.join());
-        int opened = directory.count(Act.OPEN, name -> true);
+        int opened = directory.count(FileOp.OPEN, name -> true);
         components.sweeper.sweepAll();
-        assertEquals(opened, directory.count(Act.OPEN, name -> true));
+        assertEquals(opened, directory.count(FileOp.OPEN, name -> true));
     }
 
     @Test
-    void thePauseBetweenSweepsIsNotTooLongAndAMillisecondAtTheLeast() {
+    void pauseBetweenSweepsIsClamped() {
         assertEquals(60_000, StoreComponents.pause(START + 60_001, START, 60_000));
         assertEquals(59_999, StoreComponents.pause(START + 59_999, START, 60_000));
         assertEquals(1, StoreComponents.pause(START, START, 60_000));
@@ -486,7 +486,7 @@ class SweeperTest {
     }
 
     @Test
-    void hidingDoesNotWaitForSweeps() {
+    void expiredValueIsHiddenBeforeItIsSwept() {
         put("a", 100, START + 10);
         clock.set(START + 10);
         assertFalse(shows("a"));

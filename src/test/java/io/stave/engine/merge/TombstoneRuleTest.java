@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** When a merge may drop a tombstone (I6). */
+/** Tests when a merge may drop a tombstone (I6). */
 class TombstoneRuleTest {
 
     private static final KeyHash HASH = new KeyHash(1, 2);
@@ -55,7 +55,7 @@ class TombstoneRuleTest {
     private boolean mustKeep(List<Segment> live, Set<Long> inputs, String key, long sequence) {
         TombstoneRule rule = new TombstoneRule(directory, live, inputs);
         rule.consider(fingerprint(key), sequence);
-        rule.judge();
+        rule.evaluate();
         return rule.mustKeep(sequence);
     }
 
@@ -66,7 +66,7 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void tombstoneGoesIfTheFilterOfEveryOlderSegmentKnowsNothingOfItsKey() throws IOException {
+    void tombstoneIsDroppedIfNoOlderFilterMatches() throws IOException {
         Segment first = sealed(new LogFile(1, 1).put(1, "a", "1"));
         Segment second = sealed(new LogFile(2, 2).put(2, "b", "1"));
         assertFalse(mustKeep(List.of(first, second), Set.of(), "c", 3));
@@ -74,13 +74,13 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void olderSegmentThatIsMergedTooNeedsNoTombstone() throws IOException {
+    void olderSegmentInTheSameMergeNeedsNoTombstone() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
         assertFalse(mustKeep(List.of(older), Set.of(1L), "a", 2));
     }
 
     @Test
-    void youngerSegmentNeedsNoTombstone() throws IOException {
+    void newerSegmentNeedsNoTombstone() throws IOException {
         Segment younger = sealed(new LogFile(5, 1).put(8, "a", "1"));
         assertFalse(mustKeep(List.of(younger), Set.of(), "a", 7));
         assertFalse(mustKeep(List.of(younger), Set.of(), "a", 8));
@@ -89,13 +89,13 @@ class TombstoneRuleTest {
 
     /** The smallest sequence of a segment decides, not its id: the output of a merge has a large id and old records. */
     @Test
-    void outputOfAMergeCountsAsOldAsItsOldestRecord() throws IOException {
+    void mergeOutputIsAsOldAsItsOldestRecord() throws IOException {
         Segment output = sealed(new LogFile(900, 0).put(1, "a", "1").put(500, "b", "2"));
         assertTrue(mustKeep(List.of(output), Set.of(), "a", 2));
     }
 
     @Test
-    void deletedKeyCountsAsHeld() throws IOException {
+    void keyDeletedInOlderSegmentStillNeedsTombstone() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1").tombstone(2, "a"));
         assertTrue(mustKeep(List.of(older), Set.of(), "a", 3));
     }
@@ -116,7 +116,7 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void hintOfAnotherLifeOfTheSegmentIsNotBelieved() throws IOException {
+    void staleHintIsNotTrusted() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
         assertTrue(mustKeep(List.of(older), Set.of(), "a", 3));
         // Somebody put back the hint of a backup, in which the segment held something else.
@@ -126,7 +126,7 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void segmentThatIsNotSealedKeepsEveryTombstone() throws IOException {
+    void unsealedSegmentKeepsEveryTombstone() throws IOException {
         io.stave.engine.format.segment.SegmentAppender active = io.stave.engine.format.segment.SegmentAppender.create(
                 directory,
                 new io.stave.engine.format.segment.SegmentHeader(LogFile.STORE, 3, 1, 0),
@@ -139,7 +139,7 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void eachIsJudgedByItsOwnKeyAndSequence() throws IOException {
+    void eachTombstoneIsEvaluatedByItsKeyAndSequence() throws IOException {
         Segment first = sealed(new LogFile(1, 1).put(1, "a", "1"));
         Segment second = sealed(new LogFile(2, 10).put(10, "b", "1"));
         TombstoneRule rule = new TombstoneRule(directory, List.of(first, second), Set.of());
@@ -147,7 +147,7 @@ class TombstoneRuleTest {
         rule.consider(fingerprint("a"), 20);
         rule.consider(fingerprint("c"), 4);
         rule.consider(fingerprint("b"), 19);
-        rule.judge();
+        rule.evaluate();
         assertFalse(rule.mustKeep(5));
         assertTrue(rule.mustKeep(20));
         assertFalse(rule.mustKeep(4));
@@ -155,11 +155,11 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void tombstoneThatWasNotShownStays() throws IOException {
+    void unevaluatedTombstoneIsKept() throws IOException {
         TombstoneRule rule = new TombstoneRule(directory, List.of(), Set.of());
         rule.consider(fingerprint("a"), 3);
         assertTrue(rule.mustKeep(3), "it is not judged yet");
-        rule.judge();
+        rule.evaluate();
         assertFalse(rule.mustKeep(3));
         assertTrue(rule.mustKeep(4));
         assertTrue(rule.complete());
@@ -167,13 +167,13 @@ class TombstoneRuleTest {
 
     /** However many tombstones there are, the heap holds so many. */
     @Test
-    void tombstonesBeyondTheMostStayAndAreToldOf() throws IOException {
+    void tombstonesOverTheLimitAreKeptAndReported() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "key 7", "1"));
         TombstoneRule rule = new TombstoneRule(directory, List.of(older), Set.of(), 3000);
         for (int i = 0; i < 3001; i++) {
             rule.consider(fingerprint("key " + i), 10 + i);
         }
-        rule.judge();
+        rule.evaluate();
         assertFalse(rule.complete());
         assertTrue(rule.mustKeep(10 + 3000));
         assertTrue(rule.mustKeep(10 + 7));
@@ -184,7 +184,7 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void filterIsReadOnceAndOnlyIfItMatters() throws IOException {
+    void filterIsReadOnceAndOnlyIfNeeded() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
         Segment younger = sealed(new LogFile(2, 100).put(100, "a", "1"));
         TombstoneRule rule = new TombstoneRule(directory, List.of(older, younger), Set.of());
@@ -192,12 +192,12 @@ class TombstoneRuleTest {
             rule.consider(fingerprint("key " + i), 10 + i);
         }
         long before = directory.calls();
-        rule.judge();
+        rule.evaluate();
         long forOne = directory.calls() - before;
         TombstoneRule of = new TombstoneRule(directory, List.of(older), Set.of());
         of.consider(fingerprint("key 1"), 10);
         before = directory.calls();
-        of.judge();
+        of.evaluate();
         assertEquals(directory.calls() - before, forOne);
     }
 }

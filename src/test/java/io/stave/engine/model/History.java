@@ -11,11 +11,11 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store must hold: the state that no crash may take back, and in the order of their sequences the writes that
- * one may.
+ * The expected content of a store: the durable state, followed by the writes that a crash may still undo, in sequence
+ * order.
  *
- * <p>After a crash the store must show the state behind some prefix of them (I4: no holes), whole, with the versions it
- * gave out, but for what has expired. A batch is in the prefix with all its writes or with none (I5).
+ * <p>After a crash the store must hold the state after some prefix of these writes (I4: no holes), with the versions it
+ * issued, except for expired values. The prefix contains all writes of a batch or none (I5).
  */
 public final class History {
 
@@ -29,7 +29,7 @@ public final class History {
     }
 
     /** What is known of a key after a write. */
-    private record Written(int key, Cell cell) {}
+    private record Written(int key, KeyModel cell) {}
 
     /** What a crash may take back as a whole: a write, or a batch; version 0 if it was not acknowledged. */
     private record Event(List<Written> writes, long firstVersion) {
@@ -44,7 +44,7 @@ public final class History {
     }
 
     private final LongSupplier clock;
-    private final TreeMap<Integer, Cell> durable = new TreeMap<>();
+    private final TreeMap<Integer, KeyModel> durable = new TreeMap<>();
     private final List<Event> volatileEvents = new ArrayList<>();
     private long largestVersion;
 
@@ -123,13 +123,14 @@ public final class History {
     }
 
     private Written written(int key, byte @Nullable [] value, long expiry, long version) {
-        Cell cell = value == null ? Cell.EMPTY : Cell.of(new Held(version, value, expiry), clock.getAsLong());
+        KeyModel cell =
+                value == null ? KeyModel.EMPTY : KeyModel.of(new ModelValue(version, value, expiry), clock.getAsLong());
         return new Written(key, cell);
     }
 
     /** Nothing acknowledged so far may be lost any more, and nothing else may come back. */
     public void allDurable() {
-        TreeMap<Integer, Cell> state = state();
+        TreeMap<Integer, KeyModel> state = state();
         durable.clear();
         durable.putAll(state);
         volatileEvents.clear();
@@ -154,17 +155,17 @@ public final class History {
         volatileEvents.addAll(last);
     }
 
-    private TreeMap<Integer, Cell> state() {
-        TreeMap<Integer, Cell> state = new TreeMap<>(durable);
+    private TreeMap<Integer, KeyModel> state() {
+        TreeMap<Integer, KeyModel> state = new TreeMap<>(durable);
         volatileEvents.stream().filter(Event::answered).forEach(event -> apply(event, state, Map.of()));
         return state;
     }
 
     /** What the running store must show. */
-    public Map<Integer, Held> now() {
-        TreeMap<Integer, Held> visible = new TreeMap<>();
+    public Map<Integer, ModelValue> now() {
+        TreeMap<Integer, ModelValue> visible = new TreeMap<>();
         state().forEach((key, cell) -> {
-            Held held = cell.visible(clock.getAsLong());
+            ModelValue held = cell.visible(clock.getAsLong());
             if (held != null) {
                 visible.put(key, held);
             }
@@ -173,8 +174,8 @@ public final class History {
     }
 
     /** The records that the running store need not show, and may hold: for each key the longest. */
-    Map<Integer, Held> hidden() {
-        TreeMap<Integer, Held> hidden = new TreeMap<>();
+    Map<Integer, ModelValue> hidden() {
+        TreeMap<Integer, ModelValue> hidden = new TreeMap<>();
         state().forEach((key, cell) -> {
             if (cell.visible(clock.getAsLong()) == null) {
                 cell.after(null, clock.getAsLong())
@@ -188,13 +189,13 @@ public final class History {
 
     /** What a key holds, or null if it is absent. */
     @Nullable
-    Held held(int key) {
+    ModelValue held(int key) {
         return now().get(key);
     }
 
     /** The version of a key, 0 if it is absent. */
     public long version(int key) {
-        Held held = held(key);
+        ModelValue held = held(key);
         return held == null ? 0 : held.version();
     }
 
@@ -206,8 +207,8 @@ public final class History {
     }
 
     /** The clock was set back, and the store shows {@code found}: of what had expired some may be there again. */
-    void clockWasSetBack(Map<Integer, Held> found) {
-        Map<Integer, Cell> state = state();
+    void clockWasSetBack(Map<Integer, ModelValue> found) {
+        Map<Integer, KeyModel> state = state();
         if (!agrees(state, found)) {
             throw new AssertionError("the clock was set back:\nfound    " + found + "\nexpected " + state);
         }
@@ -218,7 +219,7 @@ public final class History {
      * What the running store has shown tells of the newest write that it has acknowledged; of the ones before a crash
      * may tell more.
      */
-    private void know(int key, Cell cell) {
+    private void know(int key, KeyModel cell) {
         for (int i = volatileEvents.size() - 1; i >= 0; i--) {
             Event event = volatileEvents.get(i);
             if (event.answered() && event.writes.stream().anyMatch(written -> written.key == key)) {
@@ -234,15 +235,15 @@ public final class History {
      * The store shows {@code found} after a crash: it must be the state behind a prefix. From here on that is what is
      * durable.
      */
-    public void recovered(Map<Integer, Held> found) {
-        TreeMap<Integer, Cell> state = new TreeMap<>(durable);
-        TreeMap<Integer, Cell> withUnanswered = new TreeMap<>(durable);
-        TreeMap<Integer, Cell> known = new TreeMap<>();
+    public void recovered(Map<Integer, ModelValue> found) {
+        TreeMap<Integer, KeyModel> state = new TreeMap<>(durable);
+        TreeMap<Integer, KeyModel> withUnanswered = new TreeMap<>(durable);
+        TreeMap<Integer, KeyModel> known = new TreeMap<>();
         boolean agreed = agree(state, found, known);
         for (Event event : volatileEvents) {
             if (!event.answered()) {
                 apply(event, withUnanswered, found);
-                TreeMap<Integer, Cell> alone = new TreeMap<>(state);
+                TreeMap<Integer, KeyModel> alone = new TreeMap<>(state);
                 apply(event, alone, found);
                 agreed |= agree(alone, found, known);
             } else {
@@ -263,45 +264,46 @@ public final class History {
     }
 
     /** If the state agrees with what was found, adds to {@code known} what that tells. */
-    private boolean agree(Map<Integer, Cell> state, Map<Integer, Held> found, Map<Integer, Cell> known) {
+    private boolean agree(Map<Integer, KeyModel> state, Map<Integer, ModelValue> found, Map<Integer, KeyModel> known) {
         boolean agrees = agrees(state, found);
         if (agrees) {
-            after(state, found).forEach((key, cell) -> known.merge(key, cell, Cell::or));
+            after(state, found).forEach((key, cell) -> known.merge(key, cell, KeyModel::or));
         }
         return agrees;
     }
 
-    private boolean agrees(Map<Integer, Cell> state, Map<Integer, Held> found) {
+    private boolean agrees(Map<Integer, KeyModel> state, Map<Integer, ModelValue> found) {
         return keys(state, found).stream()
-                .allMatch(key -> state.getOrDefault(key, Cell.EMPTY).allows(found.get(key), clock.getAsLong()));
+                .allMatch(key -> state.getOrDefault(key, KeyModel.EMPTY).allows(found.get(key), clock.getAsLong()));
     }
 
-    private Map<Integer, Cell> after(Map<Integer, Cell> state, Map<Integer, Held> found) {
-        TreeMap<Integer, Cell> after = new TreeMap<>();
+    private Map<Integer, KeyModel> after(Map<Integer, KeyModel> state, Map<Integer, ModelValue> found) {
+        TreeMap<Integer, KeyModel> after = new TreeMap<>();
         for (int key : keys(state, found)) {
-            after.put(key, state.getOrDefault(key, Cell.EMPTY).after(found.get(key), clock.getAsLong()));
+            after.put(key, state.getOrDefault(key, KeyModel.EMPTY).after(found.get(key), clock.getAsLong()));
         }
         return after;
     }
 
-    private static TreeSet<Integer> keys(Map<Integer, Cell> state, Map<Integer, Held> found) {
+    private static TreeSet<Integer> keys(Map<Integer, KeyModel> state, Map<Integer, ModelValue> found) {
         TreeSet<Integer> keys = new TreeSet<>(state.keySet());
         keys.addAll(found.keySet());
         return keys;
     }
 
     /** Applies an event; the version of a write that was never answered is whatever was found, if it is a new one. */
-    private void apply(Event event, Map<Integer, Cell> state, Map<Integer, Held> found) {
+    private void apply(Event event, Map<Integer, KeyModel> state, Map<Integer, ModelValue> found) {
         for (Written written : event.writes) {
-            Cell cell = written.cell;
-            Held held = cell.held();
-            Held there = found.get(written.key);
+            KeyModel cell = written.cell;
+            ModelValue held = cell.held();
+            ModelValue there = found.get(written.key);
             if (held != null
                     && held.version() == 0
                     && there != null
                     && there.version() > largestVersion
                     && Arrays.equals(held.value(), there.value())) {
-                cell = new Cell(new Held(there.version(), held.value(), held.expiry()), cell.lapsed(), cell.ghosts());
+                cell = new KeyModel(
+                        new ModelValue(there.version(), held.value(), held.expiry()), cell.lapsed(), cell.ghosts());
             }
             state.put(written.key, cell);
         }

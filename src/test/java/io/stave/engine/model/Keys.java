@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.Random;
 
-/** The few keys of a model, chosen to be awkward, and values that no two writes share. */
+/** The small set of edge-case keys that the models use, and a generator of unique values. */
 public final class Keys {
 
     /** How many keys there are. */

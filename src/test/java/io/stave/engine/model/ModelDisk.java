@@ -4,7 +4,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import java.io.IOException;
 
-/** What a model's store lies on, and how that can crash. */
+/** The disk under a model-tested store, and the ways in which it can crash. */
 interface ModelDisk {
 
     /** How the store is opened. */

@@ -15,8 +15,8 @@ import io.stave.Stave;
 import io.stave.StaveReader;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Silence;
@@ -34,8 +34,8 @@ import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 
 /**
- * Random lives of a writer, and readers beside it that are opened, refreshed and closed at random. The simulated disk
- * turns what was released into nonsense, and refuses to truncate what is mapped.
+ * Property tests with random writer histories and read-only stores that are opened, refreshed and closed at random. The
+ * simulated disk poisons released memory and rejects the truncation of mapped files.
  */
 @Tag("proof")
 class ReadViewProperties {
@@ -45,16 +45,16 @@ class ReadViewProperties {
     private static final int STEPS = 120;
 
     static {
-        Silence.please();
+        Silence.enable();
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void readersShowOneMomentOfTheHistoryAfterTheOther(@ForAll long seed) throws IOException {
+    void readersSeeSuccessiveConsistentStates(@ForAll long seed) throws IOException {
         live(seed, false, new SimulatedDirectory());
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void soTheyDoWithManyUnsealedSegments(@ForAll long seed) throws IOException {
+    void readersStayConsistentWithManyUnsealedSegments(@ForAll long seed) throws IOException {
         live(seed, true, new SimulatedDirectory());
     }
 
@@ -64,7 +64,7 @@ class ReadViewProperties {
     }
 
     private static void live(long seed, boolean sealsLate, SimulatedDirectory disk) throws IOException {
-        Life life = new Life(seed, sealsLate, disk);
+        Scenario life = new Scenario(seed, sealsLate, disk);
         for (int i = 0; i < STEPS; i++) {
             life.step();
         }
@@ -74,12 +74,12 @@ class ReadViewProperties {
     /** A write, in the order of the versions; a delete has no value. */
     private record Written(long version, int key, byte[] value) {}
 
-    private static final class Life {
+    private static final class Scenario {
         private final Random random;
         private final boolean sealsLate;
         private final SimulatedDirectory disk;
         private final List<Written> history = new ArrayList<>();
-        private final List<Shown> readers = new ArrayList<>();
+        private final List<TrackedReader> readers = new ArrayList<>();
         private SimulatedProcess process;
         private Stave writer;
 
@@ -89,7 +89,7 @@ class ReadViewProperties {
         private long synced;
         private int number;
 
-        Life(long seed, boolean sealsLate, SimulatedDirectory disk) {
+        Scenario(long seed, boolean sealsLate, SimulatedDirectory disk) {
             this.disk = disk;
             this.random = new Random(seed);
             this.sealsLate = sealsLate;
@@ -115,14 +115,14 @@ class ReadViewProperties {
             } else if (choice < 58) {
                 reopen();
             } else if (choice < 65) {
-                readers.add(new Shown(ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, !sealsLate)));
+                readers.add(new TrackedReader(ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, !sealsLate)));
                 judge(readers.get(readers.size() - 1));
             } else if (choice < 67) {
                 idle();
             } else if (choice < 70 && !readers.isEmpty()) {
                 readers.remove(random.nextInt(readers.size())).reader.close();
             } else if (!readers.isEmpty()) {
-                Shown shown = readers.get(random.nextInt(readers.size()));
+                TrackedReader shown = readers.get(random.nextInt(readers.size()));
                 shown.isUnchanged();
                 shown.reader.refresh();
                 judge(shown);
@@ -132,7 +132,7 @@ class ReadViewProperties {
         /** What an idle writer has written last is forced and marked, in whatever mode. */
         private void idle() {
             process.holdSealing(false);
-            Inside.periodicSync(writer).mark();
+            StoreInternals.periodicSync(writer).mark();
             process.holdSealing(sealsLate);
             forced = last();
             synced = forced;
@@ -172,8 +172,8 @@ class ReadViewProperties {
 
         /** A kill takes nothing back, so recovery will find all of it, and readers need not wait for that. */
         private void allSeeTheLastWrite() throws IOException {
-            readers.add(new Shown(ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, !sealsLate)));
-            for (Shown shown : readers) {
+            readers.add(new TrackedReader(ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, !sealsLate)));
+            for (TrackedReader shown : readers) {
                 shown.reader.refresh();
                 judge(shown);
                 assertEquals(last(), latestMomentThatIs(shown.contents), "nobody writes");
@@ -194,7 +194,7 @@ class ReadViewProperties {
          * It shows a moment of the history: not before the last one, all that is synced, nothing that a power cut could
          * take back.
          */
-        private void judge(Shown shown) {
+        private void judge(TrackedReader shown) {
             TreeMap<Integer, String> contents = contents(shown.reader);
             long version = shown.reader.version();
             assertTrue(version >= shown.version, "the version went back");
@@ -247,7 +247,7 @@ class ReadViewProperties {
         void end() throws IOException {
             process.holdSealing(false);
             writer.close();
-            for (Shown shown : readers) {
+            for (TrackedReader shown : readers) {
                 shown.reader.refresh();
                 assertEquals(last(), latestMomentThatIs(contents(shown.reader)), "a closed store is shown whole");
                 shown.reader.close();
@@ -278,12 +278,12 @@ class ReadViewProperties {
     }
 
     /** A reader, and what it showed when it was judged last. */
-    private static final class Shown {
+    private static final class TrackedReader {
         final ReadOnlyStave reader;
         long version;
         TreeMap<Integer, String> contents = new TreeMap<>();
 
-        Shown(ReadOnlyStave reader) {
+        TrackedReader(ReadOnlyStave reader) {
             this.reader = reader;
         }
 

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A real directory, with all the threads a store has. A crash is the death of the process: the files as they are at
- * that moment.
+ * A model disk on a real directory, with all background threads running. A crash models a killed process: the files
+ * stay as they are at that moment.
  */
 public final class RealModelDisk implements ModelDisk {
 

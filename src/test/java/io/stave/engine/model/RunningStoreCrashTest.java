@@ -7,15 +7,15 @@ import io.stave.Batch;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
-import io.stave.Proof;
 import io.stave.Stave;
+import io.stave.TestDepth;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -32,21 +32,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What a crash leaves of a store while all of its threads work: one writer, merges in the background and by hand,
- * segments that are created ahead, long enough for zeros and for large groups, on a disk whose forces take their time.
- * With {@code Durability.OS} it is what the writer had written up to some moment, batches whole, and at least what was
- * forced.
+ * Crashes a store while all its threads are running: one writer, background and manual merges, and segment
+ * preallocation. Segments are long enough for zero fill and large groups, and fsyncs are slow. With
+ * {@code Durability.OS}, the recovered store must hold a prefix of the writes, with whole batches, that includes
+ * everything synced.
  *
- * <p>How the threads meet is different each time, so a failure names its seed but may not come again; with
- * {@code -Dstave.running.runs=1000} it is sought for longer.
+ * <p>Thread interleavings vary, so a failure prints its seed but may not reproduce. {@code -Dstave.running.runs=1000}
+ * searches longer.
  */
 @Tag("proof")
 class RunningStoreCrashTest {
 
-    private static final int RUNS = Integer.getInteger("stave.running.runs", Proof.of(1, 10, 500));
+    private static final int RUNS = Integer.getInteger("stave.running.runs", TestDepth.of(1, 10, 500));
     private static final long SEED = Long.getLong("stave.running.seed", System.nanoTime());
     private static final int CRASHES = 12;
-    private static final int MOST_CHANGES = 6000;
+    private static final int MAX_CHANGES = 6000;
     private static final int KEYS = 60;
     private static final int ABSENT = -1;
 
@@ -56,7 +56,7 @@ class RunningStoreCrashTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aCrashLeavesWhatWasThereAtSomeMoment(long seed) throws Exception {
+    void crashLeavesAPrefixOfTheWrites(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         SimulatedDirectory disk = new SimulatedDirectory();
         GateDirectory slow = new GateDirectory(disk);
@@ -93,12 +93,12 @@ class RunningStoreCrashTest {
     }
 
     /** Forces and deletes take a while, and the roll's forces so long that a segment is often full before. */
-    private static void delay(Act act, int reluctance) {
+    private static void delay(FileOp act, int reluctance) {
         ThreadLocalRandom random = ThreadLocalRandom.current();
-        boolean force = act == Act.FORCE || act == Act.FORCE_NAMES;
-        if (act == Act.FORCE && Thread.currentThread().getName().equals("stave-roll")) {
+        boolean force = act == FileOp.FORCE || act == FileOp.FORCE_NAMES;
+        if (act == FileOp.FORCE && Thread.currentThread().getName().equals("stave-roll")) {
             LockSupport.parkNanos(random.nextInt(1, 60_000_000));
-        } else if ((force || act == Act.DELETE) && random.nextInt(10) < 2 * reluctance) {
+        } else if ((force || act == FileOp.DELETE) && random.nextInt(10) < 2 * reluctance) {
             LockSupport.parkNanos(random.nextInt(1, 3_000_000));
         }
     }
@@ -111,7 +111,7 @@ class RunningStoreCrashTest {
     }
 
     private static void write(Stave store, Writes writes, SplittableRandom random, AtomicBoolean over) {
-        while (!over.get() && writes.count() < MOST_CHANGES) {
+        while (!over.get() && writes.count() < MAX_CHANGES) {
             int key = random.nextInt(KEYS);
             int kind = random.nextInt(20);
             if (kind < 4) {

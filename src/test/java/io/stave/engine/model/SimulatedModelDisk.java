@@ -7,7 +7,7 @@ import io.stave.SegmentStats;
 import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.Fault;
 import io.stave.engine.io.SimulatedDirectory;
@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * A disk in memory: power cuts leave anything a disk may leave, at any operation. Background work runs inline, or the
- * sealer comes late: then it seals only what a merge or a close has it seal.
+ * An in-memory model disk that can lose power at any operation and leave any state that a real disk may. Background
+ * work runs inline, or else the sealer is delayed and seals only when a merge or close requires it.
  */
 public final class SimulatedModelDisk implements ModelDisk {
 
@@ -113,12 +113,12 @@ public final class SimulatedModelDisk implements ModelDisk {
         try (Stave deferred = Engine.open(without(List.of()), options, true, 0);
                 Stave hinted = Engine.open(without(List.of()), options, true);
                 Stave scanned = Engine.open(without(hints), options, true)) {
-            Map<Integer, Held> expected = StoreModel.contents(scanned);
+            Map<Integer, ModelValue> expected = StoreModel.contents(scanned);
             assertEquals(expected, StoreModel.contents(hinted));
             assertEquals(liveBytes(scanned), liveBytes(hinted));
             do {
                 assertEquals(expected, StoreModel.contents(deferred));
-            } while (Inside.loadNextHint(deferred));
+            } while (StoreInternals.loadNextHint(deferred));
             assertEquals(liveBytes(scanned), liveBytes(deferred));
             assertEquals(0, scanned.recoveryReport().segmentsFromHints());
         }

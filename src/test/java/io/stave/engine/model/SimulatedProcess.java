@@ -13,11 +13,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one process does to a simulated disk. Killed, it does nothing any more and holds nothing, while the disk goes on
- * with all that was handed to it, forced or not.
+ * One process's view of a simulated disk. Once killed, it performs no operations and holds no resources, while the disk
+ * keeps all its writes, synced or not.
  *
- * <p>It can also keep the store's sealer waiting, so that several unsealed segments pile up, and refuse files of some
- * names.
+ * <p>It can also block the sealer, so that unsealed segments accumulate, and reject files with given names.
  */
 public final class SimulatedProcess implements StoreDirectory {
 

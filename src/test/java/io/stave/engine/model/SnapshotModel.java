@@ -28,12 +28,12 @@ import java.util.Random;
 import java.util.TreeMap;
 
 /**
- * A store, a map that says what it holds, and snapshots that must go on saying what the map said when they were opened:
- * beside writes of every kind, batches, values that expire by a clock that goes forth and back, sweeps and merges.
+ * Checks snapshots against a reference map: each must keep returning the map's content as of its creation, during all
+ * kinds of writes, batches, expiry with a clock that moves both ways, sweeps and merges.
  */
 final class SnapshotModel {
 
-    private static final int MOST_SNAPSHOTS = 5;
+    private static final int MAX_SNAPSHOTS = 5;
 
     private final Stave store;
     private final TestClock clock;
@@ -46,7 +46,7 @@ final class SnapshotModel {
      */
     private final Map<ByteBuffer, Value> values = new TreeMap<>();
 
-    private final List<Watched> snapshots = new ArrayList<>();
+    private final List<TrackedSnapshot> snapshots = new ArrayList<>();
     private int written;
 
     SnapshotModel(Stave store, TestClock clock, boolean backwards, long seed) {
@@ -57,13 +57,13 @@ final class SnapshotModel {
     }
 
     /** What was put, and when it expires: {@link #NEVER}, or a time. */
-    private record Value(Held held, long expiry) {}
+    private record Value(ModelValue held, long expiry) {}
 
     private static final long NEVER = Long.MAX_VALUE;
 
     /** What can be seen. */
-    private Map<ByteBuffer, Held> now() {
-        Map<ByteBuffer, Held> visible = new TreeMap<>();
+    private Map<ByteBuffer, ModelValue> now() {
+        Map<ByteBuffer, ModelValue> visible = new TreeMap<>();
         values.forEach((key, value) -> {
             if (value.expiry > clock.millis()) {
                 visible.put(key, value.held);
@@ -73,10 +73,10 @@ final class SnapshotModel {
     }
 
     /** A snapshot, what it must show, and a walk over it that is under way. */
-    private final class Watched {
+    private final class TrackedSnapshot {
         final Snapshot snapshot = store.snapshot();
-        final Map<ByteBuffer, Held> expected = now();
-        private final Map<ByteBuffer, Held> seen = new HashMap<>();
+        final Map<ByteBuffer, ModelValue> expected = now();
+        private final Map<ByteBuffer, ModelValue> seen = new HashMap<>();
         private Snapshot.Cursor<Entry> walk = snapshot.entries();
 
         void walkOn(int steps) {
@@ -89,7 +89,7 @@ final class SnapshotModel {
                     return;
                 }
                 Entry entry = walk.next();
-                assertNull(seen.put(ByteBuffer.wrap(entry.key()), new Held(entry.version(), entry.value())));
+                assertNull(seen.put(ByteBuffer.wrap(entry.key()), new ModelValue(entry.version(), entry.value())));
                 if (random.nextInt(4) == 0) {
                     String place = walk.position().toString();
                     if (random.nextBoolean()) {
@@ -106,13 +106,13 @@ final class SnapshotModel {
             assertEquals(List.copyOf(expected.keySet()), keys.stream().sorted().toList());
             assertEquals(sorted(expected), inOrder(snapshot.range(null, null)));
             byte[] prefix = {(byte) random.nextInt(KINDS)};
-            Map<ByteBuffer, Held> filtered = new TreeMap<>(expected);
+            Map<ByteBuffer, ModelValue> filtered = new TreeMap<>(expected);
             filtered.keySet().removeIf(key -> key.get(0) != prefix[0]);
             assertEquals(filtered, entries(snapshot, prefix));
             assertEquals(
                     List.copyOf(filtered.keySet()),
                     keys(snapshot, prefix).stream().sorted().toList());
-            List<Map.Entry<ByteBuffer, Held>> backwards = sorted(filtered);
+            List<Map.Entry<ByteBuffer, ModelValue>> backwards = sorted(filtered);
             Collections.reverse(backwards);
             assertEquals(backwards, inOrder(snapshot.prefix(prefix).descending()));
         }
@@ -127,31 +127,31 @@ final class SnapshotModel {
 
     private static final int KINDS = 3;
 
-    private static List<Map.Entry<ByteBuffer, Held>> sorted(Map<ByteBuffer, Held> all) {
-        List<Map.Entry<ByteBuffer, Held>> sorted = new ArrayList<>(all.entrySet());
+    private static List<Map.Entry<ByteBuffer, ModelValue>> sorted(Map<ByteBuffer, ModelValue> all) {
+        List<Map.Entry<ByteBuffer, ModelValue>> sorted = new ArrayList<>(all.entrySet());
         sorted.sort((one, other) ->
                 Arrays.compareUnsigned(one.getKey().array(), other.getKey().array()));
         return sorted;
     }
 
-    private static List<Map.Entry<ByteBuffer, Held>> inOrder(Range range) {
-        List<Map.Entry<ByteBuffer, Held>> all = new ArrayList<>();
+    private static List<Map.Entry<ByteBuffer, ModelValue>> inOrder(Range range) {
+        List<Map.Entry<ByteBuffer, ModelValue>> all = new ArrayList<>();
         try (Range.Cursor<byte[]> keys = range.keys();
                 Range.Cursor<Entry> entries = range.entries()) {
             entries.forEachRemaining(entry -> {
                 assertArrayEquals(keys.next(), entry.key());
-                all.add(Map.entry(ByteBuffer.wrap(entry.key()), new Held(entry.version(), entry.value())));
+                all.add(Map.entry(ByteBuffer.wrap(entry.key()), new ModelValue(entry.version(), entry.value())));
             });
             assertFalse(keys.hasNext());
         }
         return all;
     }
 
-    static Map<ByteBuffer, Held> entries(Snapshot snapshot, byte[] prefix) {
-        Map<ByteBuffer, Held> all = new TreeMap<>();
+    static Map<ByteBuffer, ModelValue> entries(Snapshot snapshot, byte[] prefix) {
+        Map<ByteBuffer, ModelValue> all = new TreeMap<>();
         try (Snapshot.Cursor<Entry> entries = snapshot.entries(prefix)) {
             entries.forEachRemaining(entry -> assertNull(
-                    all.put(ByteBuffer.wrap(entry.key()), new Held(entry.version(), entry.value())),
+                    all.put(ByteBuffer.wrap(entry.key()), new ModelValue(entry.version(), entry.value())),
                     "a key is shown once"));
         }
         return all;
@@ -172,11 +172,11 @@ final class SnapshotModel {
             for (int i = 0; i < steps; i++) {
                 log.add(step());
             }
-            snapshots.forEach(Watched::compare);
+            snapshots.forEach(TrackedSnapshot::compare);
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError("after " + log, e);
         }
-        snapshots.forEach(Watched::close);
+        snapshots.forEach(TrackedSnapshot::close);
     }
 
     private String step() {
@@ -208,7 +208,7 @@ final class SnapshotModel {
         if (snapshots.isEmpty()) {
             return "nothing";
         }
-        Watched one = snapshots.get(random.nextInt(snapshots.size()));
+        TrackedSnapshot one = snapshots.get(random.nextInt(snapshots.size()));
         if (dice < 92) {
             int steps = random.nextInt(8);
             one.walkOn(steps);
@@ -247,7 +247,7 @@ final class SnapshotModel {
         byte[] value = value();
         long expiry = expiry();
         long version = store.put(key, value, expiring(expiry));
-        values.put(ByteBuffer.wrap(key), new Value(new Held(version, value), expiry));
+        values.put(ByteBuffer.wrap(key), new Value(new ModelValue(version, value), expiry));
         return "put " + HexFormat.of().formatHex(key);
     }
 
@@ -264,10 +264,10 @@ final class SnapshotModel {
     private String compareAndSet() {
         byte[] key = key();
         byte[] value = value();
-        Held held = now().get(ByteBuffer.wrap(key));
+        ModelValue held = now().get(ByteBuffer.wrap(key));
         long version = store.compareAndSet(key, held == null ? 0 : held.version(), value);
         assertTrue(version > 0);
-        values.put(ByteBuffer.wrap(key), new Value(new Held(version, value), NEVER));
+        values.put(ByteBuffer.wrap(key), new Value(new ModelValue(version, value), NEVER));
         return "compare and set " + HexFormat.of().formatHex(key);
     }
 
@@ -280,12 +280,12 @@ final class SnapshotModel {
             keys.add(ByteBuffer.wrap(key));
             if (random.nextInt(3) == 0) {
                 batch.delete(key);
-                written.add(new Value(new Held(0, new byte[0]), 0));
+                written.add(new Value(new ModelValue(0, new byte[0]), 0));
             } else {
                 byte[] value = value();
                 long expiry = expiry();
                 batch.put(key, value, expiring(expiry));
-                written.add(new Value(new Held(1, value), expiry));
+                written.add(new Value(new ModelValue(1, value), expiry));
             }
         }
         BatchResult result = store.apply(batch);
@@ -295,7 +295,7 @@ final class SnapshotModel {
             if (value.held.version() == 0) {
                 values.remove(keys.get(i));
             } else {
-                Held held = new Held(result.version(i), value.held.value());
+                ModelValue held = new ModelValue(result.version(i), value.held.value());
                 values.put(keys.get(i), new Value(held, value.expiry));
             }
         }
@@ -304,12 +304,12 @@ final class SnapshotModel {
 
     private String setExpiry() {
         byte[] key = key();
-        Held held = now().get(ByteBuffer.wrap(key));
+        ModelValue held = now().get(ByteBuffer.wrap(key));
         long expiry = expiry();
         long version = store.setExpiry(key, expiry == NEVER ? null : Instant.ofEpochMilli(expiry));
         assertEquals(held != null, version != Stave.NO_VERSION);
         if (held != null) {
-            values.put(ByteBuffer.wrap(key), new Value(new Held(version, held.value()), expiry));
+            values.put(ByteBuffer.wrap(key), new Value(new ModelValue(version, held.value()), expiry));
         }
         return "set expiry " + HexFormat.of().formatHex(key) + expiry;
     }
@@ -350,13 +350,13 @@ final class SnapshotModel {
     }
 
     private String openOrClose() {
-        if (snapshots.size() == MOST_SNAPSHOTS || (!snapshots.isEmpty() && random.nextInt(4) == 0)) {
-            Watched gone = snapshots.remove(random.nextInt(snapshots.size()));
+        if (snapshots.size() == MAX_SNAPSHOTS || (!snapshots.isEmpty() && random.nextInt(4) == 0)) {
+            TrackedSnapshot gone = snapshots.remove(random.nextInt(snapshots.size()));
             gone.compare();
             gone.close();
             return "close " + gone.snapshot;
         }
-        Watched opened = new Watched();
+        TrackedSnapshot opened = new TrackedSnapshot();
         assertEquals(store.stats().lastVersion(), opened.snapshot.version());
         assertEquals(clock.millis(), opened.snapshot.time().toEpochMilli());
         snapshots.add(opened);

@@ -18,7 +18,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.Tag;
 
-/** Whatever is written, merged and rolled, every open snapshot shows the moment it was opened at, entry by entry. */
+/**
+ * Property tests: every open snapshot returns exactly the entries as of its creation, despite writes, merges and rolls.
+ */
 @Tag("proof")
 class SnapshotModelProperties {
 
@@ -26,11 +28,11 @@ class SnapshotModelProperties {
             Options.defaults().segmentLength(4096).durability(Durability.OS).mergePolicy(MergePolicy.manual()));
 
     static {
-        Silence.please();
+        Silence.enable();
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void snapshotsShowTheirMoment(@ForAll long seed) throws IOException {
+    void snapshotsAreStable(@ForAll long seed) throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         TestClock clock = new TestClock(1000);
         try (Stave store = Engine.open(directory, OPTIONS.clock(clock), true)) {
@@ -46,7 +48,7 @@ class SnapshotModelProperties {
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void snapshotsShowTheirMomentWhileThreadsOfTheStoreWork(@ForAll long seed) {
+    void snapshotsAreStableWithBackgroundThreads(@ForAll long seed) {
         SimulatedDirectory directory = new SimulatedDirectory();
         TestClock clock = new TestClock(1000);
         try (Stave store = Engine.open(directory, OPTIONS.clock(clock), false)) {

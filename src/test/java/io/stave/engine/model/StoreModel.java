@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A store beside the map that says what it must hold. Every method does something to both and compares. */
+/** A store paired with a reference map. Every method applies an operation to both and compares the results. */
 public final class StoreModel {
 
     /** What a write asks for. */
@@ -123,7 +123,7 @@ public final class StoreModel {
 
     void setExpiry(int key, int life, Mode mode) {
         Instant expiry = life == 0 ? null : Instant.ofEpochMilli(expiry(life));
-        Held held = history.held(key);
+        ModelValue held = history.held(key);
         if (held == null) {
             assertEquals(Stave.NO_VERSION, store.setExpiry(Keys.key(key), expiry, mode.options()));
         } else {
@@ -528,7 +528,7 @@ public final class StoreModel {
         disk.compareRecoveries();
         store = disk.open();
         history.recovered(contents(store));
-        Map<Integer, Held> recovered = history.now();
+        Map<Integer, ModelValue> recovered = history.now();
         // Opening again changes nothing.
         List<Long> segments = segmentIds();
         close();
@@ -550,10 +550,10 @@ public final class StoreModel {
 
     void verify() {
         endSweeps();
-        Map<Integer, Held> expected = history.now();
+        Map<Integer, ModelValue> expected = history.now();
         assertEquals(expected, contents(store));
         assertInOrder(expected, store.range(null, null));
-        Map<Integer, Held> hidden = history.hidden();
+        Map<Integer, ModelValue> hidden = history.hidden();
         long unseen = store.stats().keys() - expected.size();
         assertTrue(unseen >= 0 && unseen <= hidden.size(), () -> unseen + " keys too many, hidden are " + hidden);
         long live = 0;
@@ -562,7 +562,7 @@ public final class StoreModel {
         for (int i = 0; i < Keys.COUNT; i++) {
             byte[] key = Keys.key(i);
             keys.add(key);
-            Held held = expected.get(i);
+            ModelValue held = expected.get(i);
             assertEquals(held != null, store.contains(key));
             live += length(key, held);
             mayLive += length(key, hidden.get(i));
@@ -572,7 +572,7 @@ public final class StoreModel {
         assertTrue(unseen == 0 == (unseenBytes == 0));
         List<byte @Nullable []> values = store.getAll(keys);
         for (int i = 0; i < Keys.COUNT; i++) {
-            Held held = expected.get(i);
+            ModelValue held = expected.get(i);
             assertArrayEquals(held == null ? null : held.value(), values.get(i));
         }
         for (SegmentStats segment : store.stats().segments()) {
@@ -586,8 +586,8 @@ public final class StoreModel {
     }
 
     /** A range shows the same, in both directions, with values and without, and from the middle on. */
-    static void assertInOrder(Map<Integer, Held> expected, Range range) {
-        TreeMap<byte[], Held> inOrder = new TreeMap<>(Arrays::compareUnsigned);
+    static void assertInOrder(Map<Integer, ModelValue> expected, Range range) {
+        TreeMap<byte[], ModelValue> inOrder = new TreeMap<>(Arrays::compareUnsigned);
         expected.forEach((key, held) -> inOrder.put(Keys.key(key), held));
         assertSame(inOrder, range);
         assertSame(inOrder.descendingMap(), range.descending());
@@ -598,7 +598,7 @@ public final class StoreModel {
                 range.descending().after(middle));
     }
 
-    private static void assertSame(NavigableMap<byte[], Held> expected, Range range) {
+    private static void assertSame(NavigableMap<byte[], ModelValue> expected, Range range) {
         try (Range.Cursor<byte[]> keys = range.keys();
                 Range.Cursor<Entry> entries = range.entries()) {
             expected.forEach((key, held) -> {
@@ -607,30 +607,31 @@ public final class StoreModel {
                 Instant expiry = entry.expiry();
                 assertArrayEquals(key, entry.key());
                 assertEquals(
-                        held, new Held(entry.version(), entry.value(), expiry == null ? 0 : expiry.toEpochMilli()));
+                        held,
+                        new ModelValue(entry.version(), entry.value(), expiry == null ? 0 : expiry.toEpochMilli()));
             });
             assertFalse(keys.hasNext());
             assertFalse(entries.hasNext());
         }
     }
 
-    private static long length(byte[] key, @Nullable Held held) {
+    private static long length(byte[] key, @Nullable ModelValue held) {
         return held == null ? 0 : 20 + (held.expiry() == 0 ? 0 : 8) + key.length + held.value().length;
     }
 
     /** All that a store shows. */
-    public static Map<Integer, Held> contents(StaveReader store) {
-        Map<Integer, Held> contents = new TreeMap<>();
+    public static Map<Integer, ModelValue> contents(StaveReader store) {
+        Map<Integer, ModelValue> contents = new TreeMap<>();
         for (int i = 0; i < Keys.COUNT; i++) {
             Entry entry = store.getEntry(Keys.key(i));
             if (entry != null) {
                 Instant expiry = entry.expiry();
                 long millis = expiry == null ? 0 : expiry.toEpochMilli();
-                contents.put(i, new Held(entry.version(), entry.value(), millis));
-                Held lent = store.read(Keys.key(i), (value, version) -> {
+                contents.put(i, new ModelValue(entry.version(), entry.value(), millis));
+                ModelValue lent = store.read(Keys.key(i), (value, version) -> {
                     byte[] copy = new byte[value.remaining()];
                     value.get(copy);
-                    return new Held(version, copy, millis);
+                    return new ModelValue(version, copy, millis);
                 });
                 assertEquals(contents.get(i), lent);
             }

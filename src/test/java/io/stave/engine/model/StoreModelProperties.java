@@ -23,10 +23,7 @@ import net.jqwik.api.state.ActionChain;
 import net.jqwik.api.state.ActionChainArbitrary;
 import net.jqwik.api.state.Transformer;
 
-/**
- * Random lives of a store beside a plain map: writes, merges, reopens and crashes, on a simulated disk and on a real
- * one.
- */
+/** Model-based tests with random writes, merges, reopens and crashes, on a simulated and a real disk. */
 @Tag("proof")
 class StoreModelProperties {
 
@@ -35,11 +32,11 @@ class StoreModelProperties {
             ChosenKeydir.in(Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual()));
 
     static {
-        Silence.please();
+        Silence.enable();
     }
 
     /** Something done to a model, with a name for the report of a failure. */
-    private record Move(String name, Body body) {
+    private record ModelAction(String name, Body body) {
         interface Body {
             void on(StoreModel model) throws IOException;
         }
@@ -56,25 +53,24 @@ class StoreModelProperties {
     }
 
     @Property(shrinking = ShrinkingMode.BOUNDED)
-    void simulatedStoreHoldsWhatItsHistorySays(@ForAll("onSimulatedDisk") ActionChain<StoreModel> chain)
+    void simulatedStoreMatchesTheModel(@ForAll("onSimulatedDisk") ActionChain<StoreModel> chain) throws IOException {
+        chain.withInvariant("holds what it must", StoreModel::verify).run().end();
+    }
+
+    @Property(shrinking = ShrinkingMode.BOUNDED)
+    void osDurabilityLosesOnlyASuffixOfWrites(@ForAll("weaklyDurable") ActionChain<StoreModel> chain)
             throws IOException {
         chain.withInvariant("holds what it must", StoreModel::verify).run().end();
     }
 
     @Property(shrinking = ShrinkingMode.BOUNDED)
-    void simulatedStoreOfTheWeakestDurabilityLosesOnlyASuffix(@ForAll("weaklyDurable") ActionChain<StoreModel> chain)
-            throws IOException {
-        chain.withInvariant("holds what it must", StoreModel::verify).run().end();
-    }
-
-    @Property(shrinking = ShrinkingMode.BOUNDED)
-    void storeWithManyUnsealedSegmentsHoldsWhatItsHistorySays(@ForAll("lateSealing") ActionChain<StoreModel> chain)
+    void storeWithManyUnsealedSegmentsMatchesTheModel(@ForAll("lateSealing") ActionChain<StoreModel> chain)
             throws IOException {
         chain.withInvariant("holds what it must", StoreModel::verify).run().end();
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void realStoreHoldsWhatItsHistorySays(@ForAll("onRealDisk") ActionChain<StoreModel> chain) throws IOException {
+    void realStoreMatchesTheModel(@ForAll("onRealDisk") ActionChain<StoreModel> chain) throws IOException {
         chain.withInvariant("holds what it must", StoreModel::verify).run().end();
     }
 
@@ -115,54 +111,54 @@ class StoreModelProperties {
         Arbitrary<Integer> few = Arbitraries.integers().between(0, 40);
         return ActionChain.startWith(start)
                 .withAction(14, action(writes()))
-                .withAction(2, action(Arbitraries.just(new Move("sync", StoreModel::sync))))
+                .withAction(2, action(Arbitraries.just(new ModelAction("sync", StoreModel::sync))))
                 .withAction(2, action(merges()))
                 .withAction(3, action(times()))
-                .withAction(1, action(seeds.map(s -> new Move("reopen " + s, m -> m.reopen(s)))))
-                .withAction(1, action(seeds.map(s -> new Move("crash " + s, m -> m.crash(s)))))
+                .withAction(1, action(seeds.map(s -> new ModelAction("reopen " + s, m -> m.reopen(s)))))
+                .withAction(1, action(seeds.map(s -> new ModelAction("crash " + s, m -> m.crash(s)))))
                 .withAction(
                         3,
                         action(Combinators.combine(Arbitraries.oneOf(writes(), merges(), merges()), few, seeds)
-                                .as((move, after, s) -> new Move(
+                                .as((move, after, s) -> new ModelAction(
                                         "crash " + s + " after " + after + " operations of: " + move.name,
                                         m -> m.crashIn(() -> move.body.on(m), after, s)))))
                 .withAction(
                         1,
                         action(Combinators.combine(few, seeds)
-                                .as((after, s) -> new Move(
+                                .as((after, s) -> new ModelAction(
                                         "crash " + s + " and after " + after + " operations of recovery",
                                         m -> m.crashInRecovery(after, s)))))
-                .withAction(1, action(Arbitraries.just(new Move("kill", StoreModel::kill))))
+                .withAction(1, action(Arbitraries.just(new ModelAction("kill", StoreModel::kill))))
                 .withAction(
                         1,
                         action(Combinators.combine(few, seeds)
-                                .as((after, s) -> new Move(
+                                .as((after, s) -> new ModelAction(
                                         "kill, and crash " + s + " after " + after + " operations of recovery",
                                         m -> m.killAndCrashInRecovery(after, s)))))
                 .withMaxTransformations(30);
     }
 
-    private static Action.Independent<StoreModel> action(Arbitrary<Move> moves) {
-        return () -> moves.map(Move::transformer);
+    private static Action.Independent<StoreModel> action(Arbitrary<ModelAction> moves) {
+        return () -> moves.map(ModelAction::transformer);
     }
 
     /** The clock goes on, mostly; and what has expired is swept. */
-    private static Arbitrary<Move> times() {
+    private static Arbitrary<ModelAction> times() {
         Arbitrary<Integer> millis = Arbitraries.integers().between(1, 40);
         return Arbitraries.frequencyOf(
-                Tuple.of(6, millis.map(n -> new Move("clock goes on by " + n, m -> m.advance(n)))),
-                Tuple.of(1, Arbitraries.just(new Move("clock goes on by a day", m -> m.advance(86_400_000)))),
-                Tuple.of(2, millis.map(n -> new Move("clock is set back by " + n, m -> m.setBack(n)))),
-                Tuple.of(2, Arbitraries.just(new Move("sweep", StoreModel::sweep))));
+                Tuple.of(6, millis.map(n -> new ModelAction("clock goes on by " + n, m -> m.advance(n)))),
+                Tuple.of(1, Arbitraries.just(new ModelAction("clock goes on by a day", m -> m.advance(86_400_000)))),
+                Tuple.of(2, millis.map(n -> new ModelAction("clock is set back by " + n, m -> m.setBack(n)))),
+                Tuple.of(2, Arbitraries.just(new ModelAction("sweep", StoreModel::sweep))));
     }
 
-    private static Arbitrary<Move> merges() {
+    private static Arbitrary<ModelAction> merges() {
         return Arbitraries.oneOf(
-                Arbitraries.just(new Move("merge all", StoreModel::mergeAll)),
-                Arbitraries.longs().map(choice -> new Move("merge " + choice, m -> m.mergeChosen(choice))));
+                Arbitraries.just(new ModelAction("merge all", StoreModel::mergeAll)),
+                Arbitraries.longs().map(choice -> new ModelAction("merge " + choice, m -> m.mergeChosen(choice))));
     }
 
-    private static Arbitrary<Move> writes() {
+    private static Arbitrary<ModelAction> writes() {
         Arbitrary<Integer> keys = Arbitraries.integers().between(0, Keys.COUNT - 1);
         Arbitrary<Mode> modes = Arbitraries.of(Mode.class);
         Arbitrary<Integer> lengths = Arbitraries.frequencyOf(
@@ -179,54 +175,54 @@ class StoreModelProperties {
                 Tuple.of(
                         5,
                         Combinators.combine(keys, lengths, lives, modes)
-                                .as((k, n, t, d) -> new Move(
+                                .as((k, n, t, d) -> new ModelAction(
                                         "put " + k + ", " + n + " bytes, life " + t + ", " + d,
                                         m -> m.put(k, n, t, d)))),
                 Tuple.of(
                         1,
                         Combinators.combine(keys, lengths, lives, modes)
-                                .as((k, n, t, d) -> new Move(
+                                .as((k, n, t, d) -> new ModelAction(
                                         "put buffers " + k + ", " + n + " bytes, life " + t + ", " + d,
                                         m -> m.putBuffers(k, n, t, d)))),
                 Tuple.of(
                         2,
                         Combinators.combine(keys, lives, modes)
-                                .as((k, t, d) -> new Move(
+                                .as((k, t, d) -> new ModelAction(
                                         "set expiry " + k + ", life " + t + ", " + d, m -> m.setExpiry(k, t, d)))),
                 Tuple.of(
                         2,
                         Combinators.combine(
                                         keys, lengths, Arbitraries.integers().between(0, 3000), modes)
-                                .as((k, n, b, d) -> new Move(
+                                .as((k, n, b, d) -> new ModelAction(
                                         "put " + k + ", " + n + " bytes, " + d + ", a write breaks off after " + b,
                                         m -> m.putWhileAWriteFails(k, n, b, d)))),
                 Tuple.of(
                         4,
                         Combinators.combine(keys, modes)
-                                .as((k, d) -> new Move("delete " + k + ", " + d, m -> m.delete(k, d)))),
+                                .as((k, d) -> new ModelAction("delete " + k + ", " + d, m -> m.delete(k, d)))),
                 Tuple.of(
                         1,
                         Combinators.combine(keys, lengths, lives, modes)
-                                .as((k, n, t, d) -> new Move(
+                                .as((k, n, t, d) -> new ModelAction(
                                         "put if absent " + k + ", " + n + " bytes, life " + t + ", " + d,
                                         m -> m.putIfAbsent(k, n, t, d)))),
                 Tuple.of(
                         1,
                         Combinators.combine(keys, lengths, lives, rights, modes)
-                                .as((k, n, t, r, d) -> new Move(
+                                .as((k, n, t, r, d) -> new ModelAction(
                                         "compare and set " + k + ", " + n + " bytes, life " + t + ", right " + r + ", "
                                                 + d,
                                         m -> m.compareAndSet(k, n, t, r, d)))),
                 Tuple.of(
                         1,
                         Combinators.combine(keys, rights, modes)
-                                .as((k, r, d) -> new Move(
+                                .as((k, r, d) -> new ModelAction(
                                         "delete version " + k + ", right " + r + ", " + d,
                                         m -> m.deleteVersion(k, r, d)))),
                 Tuple.of(
                         1,
                         Combinators.combine(keys.list().ofMaxSize(8), lengths, lives, modes)
-                                .as((ks, n, t, d) -> new Move(
+                                .as((ks, n, t, d) -> new ModelAction(
                                         "async " + ks + ", " + n + " bytes, life " + t + ", " + d,
                                         m -> m.async(ks, n, t, d)))),
                 Tuple.of(
@@ -238,7 +234,7 @@ class StoreModelProperties {
                                         rights,
                                         Arbitraries.of(true, false),
                                         modes)
-                                .as((ks, n, t, r, a, d) -> new Move(
+                                .as((ks, n, t, r, a, d) -> new ModelAction(
                                         "batch " + ks + ", " + n + " bytes, life " + t + ", right " + r + ", async " + a
                                                 + ", " + d,
                                         m -> m.batch(ks, n, t, r, a, d)))));

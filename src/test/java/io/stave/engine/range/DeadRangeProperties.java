@@ -31,15 +31,15 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
 /**
- * Ordered reads agree with point lookups while long stretches of keys are deleted, expire and return: in the store, in
- * a read-only store, in older snapshots, and in cursors that were opened before.
+ * Property tests: ordered reads agree with point lookups while long key ranges are deleted, expire and are written
+ * again. Covers the store, a read-only store, older snapshots and cursors opened earlier.
  */
 class DeadRangeProperties {
 
     private static final int KEYS = 300;
 
     static {
-        Silence.please();
+        Silence.enable();
     }
 
     @Property(tries = 12, seed = "11", shrinking = ShrinkingMode.OFF)

@@ -20,7 +20,7 @@ class DeadRangesTest {
     }
 
     @Test
-    void eachKeyHasTheLargestSequenceThatWasAddedForIt() {
+    void eachKeyHasTheHighestSequenceAddedForIt() {
         Random random = new Random(1);
         DeadRanges ranges = DeadRanges.NONE;
         long[] expected = new long[50];

@@ -29,8 +29,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * An ordered read costs the same however many keys died before. A walk copies each key that it visits, so the bytes
- * that it allocates count its work.
+ * Tests that the cost of an ordered read does not grow with the number of dead keys. A scan copies each key it visits,
+ * so allocated bytes measure its work.
  */
 class RangeCostTest {
 
@@ -49,7 +49,7 @@ class RangeCostTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @ParameterizedTest

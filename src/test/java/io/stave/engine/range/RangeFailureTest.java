@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Walks over keys in order while merges take segments away, and while files cannot be read. */
+/** Tests ordered scans during merges and read errors. */
 class RangeFailureTest {
 
     private static final Options OPTIONS =
@@ -34,7 +34,7 @@ class RangeFailureTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     private static String key(int i) {
@@ -68,7 +68,7 @@ class RangeFailureTest {
 
     /** The simulated disk turns what was released into nonsense, so whoever reads too late is found out. */
     @Test
-    void keysThatStayAreShownOnceWhateverMergesDo() throws Exception {
+    void liveKeysAreReturnedOnceDuringMerges() throws Exception {
         try (Stave store = Engine.open(disk, OPTIONS, false)) {
             List<String> staying = fill(store);
             AtomicBoolean ended = new AtomicBoolean();
@@ -107,7 +107,7 @@ class RangeFailureTest {
 
     /** What the hint does not give the segment does; where that cannot be read either, the walk says so. */
     @Test
-    void readThatFailsLeavesNoKeyOut() {
+    void readErrorNeverSkipsAKey() {
         int failed = 0;
         for (int n = 1; n <= 60; n++) {
             SimulatedDirectory each = new SimulatedDirectory();

@@ -30,8 +30,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 
 /**
- * A store, its ranges and those of a snapshot beside sorted maps: with puts, deletes, expiry, merges, reopenings and
- * crashes, and hints that are missing, damaged or of an older version.
+ * Property tests that compare ranges of a store and its snapshots with sorted maps, under puts, deletes, expiry,
+ * merges, reopens, crashes, and missing, corrupt or old-format hints.
  */
 class RangeProperties {
 
@@ -41,17 +41,17 @@ class RangeProperties {
     private static final int STEPS = 250;
 
     static {
-        Silence.please();
+        Silence.enable();
     }
 
     private record Value(int number, long expiry) {}
 
     @Property(tries = 10, seed = "7", shrinking = ShrinkingMode.OFF)
-    void rangesShowWhatSortedMapsShow(@ForAll long seed) throws IOException {
-        new Life(seed).run();
+    void rangesMatchSortedMaps(@ForAll long seed) throws IOException {
+        new Scenario(seed).run();
     }
 
-    private static final class Life {
+    private static final class Scenario {
         private final Random random;
         private final TestClock clock = new TestClock(1000);
         private final TreeMap<byte[], Value> map = new TreeMap<>(Arrays::compareUnsigned);
@@ -60,7 +60,7 @@ class RangeProperties {
         private Snapshot snapshot = store.snapshot();
         private NavigableMap<byte[], Value> snapshotted = visible();
 
-        Life(long seed) {
+        Scenario(long seed) {
             random = new Random(seed);
         }
 

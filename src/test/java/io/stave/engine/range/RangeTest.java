@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Keys in order: of a store, of a snapshot, and of a store that is open for reading only. */
+/** Tests ordered iteration over a store, a snapshot and a read-only store. */
 class RangeTest {
 
     private static final Options OPTIONS =
@@ -43,7 +43,7 @@ class RangeTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @AfterEach
@@ -77,7 +77,7 @@ class RangeTest {
     }
 
     @Test
-    void keysComeInTheOrderOfTheirUnsignedBytes() {
+    void keysAreReturnedInUnsignedByteOrder() {
         put("b", "a", "ab", "\u00ff", "\u0080", "\u0000", "a\u0000", "B");
         List<String> inOrder = List.of("\u0000", "B", "a", "a\u0000", "ab", "b", "\u0080", "\u00ff");
         assertEquals(inOrder, keys(store.range(null, null)));
@@ -89,7 +89,7 @@ class RangeTest {
     }
 
     @Test
-    void longKeysThatBeginAlikeComeInOrder() {
+    void longKeysWithCommonPrefixAreOrdered() {
         SimulatedDirectory another = new SimulatedDirectory();
         try (Stave large = Engine.open(another, OPTIONS.segmentLength(1 << 20), true)) {
             List<String> inOrder = new ArrayList<>();
@@ -114,7 +114,7 @@ class RangeTest {
     }
 
     @Test
-    void rangeBeginsWithItsFirstBoundAndEndsBeforeItsSecond() {
+    void lowerBoundIsInclusiveAndUpperExclusive() {
         put("a", "b", "c", "d");
         assertEquals(List.of("b", "c"), keys(store.range(bytes("b"), bytes("d"))));
         assertEquals(List.of("c", "b"), keys(store.range(bytes("b"), bytes("d")).descending()));
@@ -125,7 +125,7 @@ class RangeTest {
     }
 
     @Test
-    void prefixOfTheLargestBytesEndsWithTheLastKey() {
+    void prefixEndingInFfBytesCoversAllItsKeys() {
         put("a\u00ff", "a\u00ff\u00ff", "a\u00ffb", "b", "\u00ff", "\u00ff\u00ff");
         assertEquals(List.of("a\u00ff", "a\u00ffb", "a\u00ff\u00ff"), keys(store.prefix(bytes("a\u00ff"))));
         assertEquals(List.of("\u00ff", "\u00ff\u00ff"), keys(store.prefix(bytes("\u00ff"))));
@@ -133,7 +133,7 @@ class RangeTest {
     }
 
     @Test
-    void eachPageGoesOnAfterTheLastKeyOfTheOneBefore() {
+    void pageResumesAfterTheLastKey() {
         put("x", "user/1", "user/2", "user/3", "user/4", "user/5", "user");
         Range users = store.prefix(bytes("user/"));
         assertEquals(List.of("user/3", "user/4", "user/5"), keys(users.after(bytes("user/2"))));
@@ -146,7 +146,7 @@ class RangeTest {
     }
 
     @Test
-    void cursorShowsWhatIsThereWhenItComesToIt() {
+    void cursorSeesChangesAheadOfItsPosition() {
         put("a", "b", "c", "d");
         try (Range.Cursor<byte[]> keys = store.range(null, null).keys()) {
             assertArrayEquals(bytes("a"), keys.next());
@@ -160,7 +160,7 @@ class RangeTest {
     }
 
     @Test
-    void callerMayChangeTheKeysItGets() {
+    void callerMayModifyReturnedKeys() {
         put("a", "b", "c", "d");
         try (Range.Cursor<byte[]> keys = store.range(null, null).keys()) {
             keys.next()[0] = (byte) 0xff;
@@ -173,7 +173,7 @@ class RangeTest {
     }
 
     @Test
-    void snapshotShowsWhatItHoldsWhateverBecomesOfIt() {
+    void snapshotRangeIgnoresLaterChanges() {
         put("b", "a", "c", "gone");
         store.delete(bytes("gone"));
         try (Snapshot snapshot = store.snapshot()) {
@@ -195,7 +195,7 @@ class RangeTest {
     }
 
     @Test
-    void readOnlyStoreShowsWhatItShowsElsewhere() {
+    void readOnlyRangeChangesOnlyOnRefresh() {
         put("b", "a");
         forceVisibly();
         try (ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, true)) {
@@ -222,7 +222,7 @@ class RangeTest {
     }
 
     @Test
-    void keysThatGarbageNamesAreNoMisses() {
+    void skippedDeadKeysDoNotCountAsMisses() {
         put("a", "b");
         store.delete(bytes("b"));
         long misses = store.stats().operations().misses();
@@ -231,7 +231,7 @@ class RangeTest {
     }
 
     @Test
-    void whatIsClosedSaysSo() {
+    void useAfterCloseThrows() {
         put("a");
         Range all = store.range(null, null);
         Range.Cursor<byte[]> keys = all.keys();

@@ -22,7 +22,7 @@ import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is done for records that are not in memory, and how often it is asked whether they are. */
+/** Tests the loading of records that are not in the page cache, and how often residency is checked. */
 class ColdPageLoaderTest {
 
     private static final int LENGTH = 1 << 20;
@@ -78,7 +78,7 @@ class ColdPageLoaderTest {
         }
 
         @Override
-        public void giveBack() {}
+        public void endLoan() {}
 
         @Override
         public void release() {}
@@ -87,7 +87,7 @@ class ColdPageLoaderTest {
     private ColdPageLoaderTest() {
         disk.damage(segment.name(), new byte[LENGTH]);
         directory.rule((act, name, position, length) -> {
-            if (act == Act.READ) {
+            if (act == FileOp.READ) {
                 reads.add(position);
                 reads.add((long) length);
             }
@@ -101,16 +101,16 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void asksSeldomWhereAllIsThere() {
+    void residencyIsRarelyCheckedWhenAllPagesAreWarm() {
         read(ColdPageLoader.FIRST_CHECKS);
         assertEquals(ColdPageLoader.FIRST_CHECKS, pages.asked, "at first it does not know");
         read(10 * ColdPageLoader.SAMPLE_PERIOD);
         assertEquals(ColdPageLoader.FIRST_CHECKS + 10, pages.asked);
-        assertEquals(0, directory.count(Act.OPEN, name -> true));
+        assertEquals(0, directory.count(FileOp.OPEN, name -> true));
     }
 
     @Test
-    void whatIsNotThereIsReadAndNothingBesideIt() {
+    void onlyTheColdRecordIsLoaded() {
         pages.resident = false;
         read(1);
         assertEquals(List.of(1000L, 500L), reads);
@@ -137,21 +137,21 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void coldOneFoundByChanceStandsForThoseNobodyLookedAt() {
+    void sampledColdRecordEnablesTheMaximumChecks() {
         read(ColdPageLoader.FIRST_CHECKS);
         readUntilOneIsFoundCold();
         assertWaryFor(ColdPageLoader.MAX_CHECKS);
     }
 
     @Test
-    void coldOneFoundByLookingAtEachIsWorthSoManyLooks() {
+    void eachColdRecordAddsAFixedNumberOfChecks() {
         pages.resident = false;
         read(3);
         assertWaryFor(ColdPageLoader.FIRST_CHECKS + 3 * ColdPageLoader.CHECKS_AFTER_COLD);
     }
 
     @Test
-    void nothingBeyondTheMostIsOwed() {
+    void pendingChecksAreCapped() {
         pages.resident = false;
         read(1000);
         assertWaryFor(ColdPageLoader.MAX_CHECKS);
@@ -159,7 +159,7 @@ class ColdPageLoaderTest {
 
     /** Calm between them, a thread would meet hundreds before it found one. */
     @Test
-    void whereFewAreColdAllOfThemAreFound() {
+    void sparseColdRecordsAreAllDetected() {
         for (int i = 0; i < 1000; i++) {
             pages.resident = true;
             read(ColdPageLoader.CHECKS_AFTER_COLD - 1);
@@ -181,39 +181,39 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void fileThatEndsTooEarlyEndsTheReading() {
+    void loadingStopsAtEndOfFile() {
         pages.resident = false;
         cold.before(directory, segment, LENGTH - 10, 20);
         assertEquals(4, reads.size(), "what there was, and the end");
     }
 
     @Test
-    void failureIsLeftToTheReadThatFollows() {
+    void loadErrorIsLeftToTheFollowingRead() {
         pages.resident = false;
-        directory.fail(Act.READ, name -> true, new IOException("Input/output error"));
+        directory.fail(FileOp.READ, name -> true, new IOException("Input/output error"));
         read(1);
         assertEquals(1, pages.asked);
-        directory.fail(Act.OPEN, name -> true, new IOException("Too many open files"));
+        directory.fail(FileOp.OPEN, name -> true, new IOException("Too many open files"));
         read(1);
         assertEquals(2, pages.asked, "it goes on asking");
     }
 
     @Test
-    void whoHasNoMemoryToReadIntoAsksNoMore() {
+    void outOfMemoryStopsFurtherChecks() {
         pages.resident = false;
         directory.rule((act, name, position, length) -> {
-            if (act == Act.READ) {
+            if (act == FileOp.READ) {
                 throw new OutOfMemoryError("Cannot reserve 4096 bytes of direct buffer memory");
             }
         });
         read(2 * ColdPageLoader.SAMPLE_PERIOD);
         assertEquals(1, pages.asked);
-        assertEquals(1, directory.count(Act.OPEN, name -> true));
+        assertEquals(1, directory.count(FileOp.OPEN, name -> true));
         assertEquals(List.of(), disk.leaks());
     }
 
     @Test
-    void everyReadOfOneKeyDoesSo() {
+    void everyPointReadLoadsColdRecords() {
         GateDirectory cold = new GateDirectory(new SimulatedDirectory());
         cold.resident(false);
         byte[] key = {1};
@@ -227,16 +227,16 @@ class ColdPageLoaderTest {
                     () -> assertTrue(store.contains(key)),
                     () -> store.delete(key, version));
             // What a thread has met before, in other tests, decides when it looks first.
-            int opened = cold.count(Act.OPEN, GateDirectory::segment);
+            int opened = cold.count(FileOp.OPEN, GateDirectory::segment);
             for (int i = 0;
-                    i < ColdPageLoader.SAMPLE_PERIOD && cold.count(Act.OPEN, GateDirectory::segment) == opened;
+                    i < ColdPageLoader.SAMPLE_PERIOD && cold.count(FileOp.OPEN, GateDirectory::segment) == opened;
                     i++) {
                 assertNotNull(store.get(key));
             }
             for (int i = 0; i < all.size(); i++) {
-                int before = cold.count(Act.OPEN, GateDirectory::segment);
+                int before = cold.count(FileOp.OPEN, GateDirectory::segment);
                 all.get(i).run();
-                assertEquals(before + 1, cold.count(Act.OPEN, GateDirectory::segment), "read " + i);
+                assertEquals(before + 1, cold.count(FileOp.OPEN, GateDirectory::segment), "read " + i);
             }
         }
     }
@@ -256,7 +256,7 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void snapshotsOrderedReadsAndReadOnlyStoresLoadColdRecords() {
+    void snapshotRangeAndReadOnlyReadsLoadColdRecords() {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory cold = new GateDirectory(files);
         cold.resident(false);
@@ -288,7 +288,7 @@ class ColdPageLoaderTest {
         }
         AtomicBoolean loaded = new AtomicBoolean();
         cold.rule((act, name, position, length) -> {
-            if (act == Act.READ && GateDirectory.segment(name) && length > 10_000) {
+            if (act == FileOp.READ && GateDirectory.segment(name) && length > 10_000) {
                 loaded.set(true);
             }
         });
@@ -298,7 +298,7 @@ class ColdPageLoaderTest {
 
     /** On a file system that gives pages back when asked to. */
     @Test
-    void onlyThePagesOfTheRecordComeIn(@TempDir Path path) throws Exception {
+    void onlyTheRecordsPagesEnterThePageCache(@TempDir Path path) throws Exception {
         byte[] bytes = new byte[32 << 20];
         new Random(1).nextBytes(bytes);
         Files.write(path.resolve(segment.name()), bytes);

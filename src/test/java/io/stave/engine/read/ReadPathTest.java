@@ -19,7 +19,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.write.WriteRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -98,14 +98,14 @@ class ReadPathTest {
     }
 
     @Test
-    void anAbsentKeyIsNotLent() {
+    void callbackIsNotCalledForAbsentKey() {
         assertNull(store.<Object>read(KEY, (value, version) -> {
             throw new AssertionError("called");
         }));
     }
 
     @Test
-    void whatTheCallbackThrowsReachesTheCallerAndNothingIsHeld() {
+    void callbackExceptionPropagatesWithoutLeak() {
         store.put(KEY, VALUE);
         IllegalStateException thrown = new IllegalStateException("of a test");
         for (int i = 0; i < 3; i++) {
@@ -125,7 +125,7 @@ class ReadPathTest {
      * returns.
      */
     @Test
-    void aLentValueOutlivesWhateverHappensToItsRecord() {
+    void lentValueStaysValidAfterItsRecordIsReplaced() {
         byte[] original = random(3000, 1);
         store.put(KEY, original);
         String seen = store.read(KEY, (value, version) -> {
@@ -136,7 +136,7 @@ class ReadPathTest {
                 store.put(key(i % 3), random(2000, i));
             }
             assertTrue(store.merge().inputs().size() > 3);
-            Background.await(() -> directory.count(Act.DELETE, GateDirectory::segment) > 3);
+            Background.await(() -> directory.count(FileOp.DELETE, GateDirectory::segment) > 3);
             assertArrayEquals(original, copy(value));
             return "seen";
         });
@@ -168,20 +168,20 @@ class ReadPathTest {
     }
 
     @Test
-    void aSlowCallbackHoldsNothingUp() throws Exception {
+    void slowCallbackBlocksNothing() throws Exception {
         store.put(KEY, VALUE);
         AtomicBoolean leave = new AtomicBoolean();
         Background<Boolean> slow = Background.run(() -> store.<Boolean>read(KEY, (value, version) -> {
             Background.await(leave::get);
             return Arrays.equals(VALUE, copy(value));
         }));
-        Background.await(() -> directory.count(Act.LEND, GateDirectory::segment) == 1);
+        Background.await(() -> directory.count(FileOp.LEND, GateDirectory::segment) == 1);
         for (int i = 0; i < 50; i++) {
             store.put(key(i % 5), random(1500, i));
         }
-        int released = directory.count(Act.RELEASE, GateDirectory::segment);
+        int released = directory.count(FileOp.RELEASE, GateDirectory::segment);
         store.merge();
-        Background.await(() -> directory.count(Act.RELEASE, GateDirectory::segment) > released);
+        Background.await(() -> directory.count(FileOp.RELEASE, GateDirectory::segment) > released);
         assertFalse(slow.done());
         leave.set(true);
         assertTrue(slow.join());
@@ -189,9 +189,9 @@ class ReadPathTest {
 
     /** Readers never wait for the disk, and writers only for their own force (I11). */
     @Test
-    void nobodyWaitsForAManifestThatIsBeingInstalled() throws Exception {
+    void manifestInstallDoesNotBlockReads() throws Exception {
         store.put(KEY, VALUE);
-        GateDirectory.Gate gate = directory.hold(Act.RENAME, "MANIFEST.tmp"::equals);
+        GateDirectory.Gate gate = directory.hold(FileOp.RENAME, "MANIFEST.tmp"::equals);
         store.put(key(0), random(3000, 0));
         Background<Long> rolling = Background.run(() -> store.put(key(1), random(3000, 1)));
         gate.awaitArrivals(1);
@@ -205,7 +205,7 @@ class ReadPathTest {
         SegmentStats first = store.stats().segments().get(0);
         // Or the seal would arrive in the merge's place.
         Background.await(() -> store.stats().segments().get(0).state() == SegmentStats.State.SEALED);
-        gate = directory.hold(Act.RENAME, "MANIFEST.tmp"::equals);
+        gate = directory.hold(FileOp.RENAME, "MANIFEST.tmp"::equals);
         Background<Boolean> merge = Background.start(() -> store.merge(List.of(first.id())));
         gate.awaitArrivals(1);
         Background<Long> put = Background.run(() -> store.put(KEY, KEY));
@@ -232,7 +232,7 @@ class ReadPathTest {
     }
 
     @Test
-    void buffersAreReadBetweenPositionAndLimitAndLeftAsTheyAre() {
+    void buffersAreReadWithoutChangingPositionOrLimit() {
         List<ByteBuffer> forms = new ArrayList<>();
         byte[] around = "..exact..".getBytes(UTF_8);
         forms.add(ByteBuffer.wrap(around, 2, 5));
@@ -267,7 +267,7 @@ class ReadPathTest {
     }
 
     @Test
-    void keysAndValuesOfEveryLengthAtTheLimitsAreReadBack() {
+    void keysAndValuesOfBoundaryLengthsRoundTrip() {
         int[] keys = {1, 2, 255, 256, 511, 513, Stave.MAX_KEY_LENGTH - 1, Stave.MAX_KEY_LENGTH};
         int[] values = {0, 1, 8191, 8192, 8193, WriteRequest.LARGE, WriteRequest.LARGE + 1, 1 << 20};
         for (int k : keys) {
@@ -290,7 +290,7 @@ class ReadPathTest {
     }
 
     @Test
-    void lengthsBeyondTheLimitsAreRefusedWithTheNumbers() {
+    void oversizedInputIsRejectedWithLimitsInMessage() {
         for (int length : new int[] {0, Stave.MAX_KEY_LENGTH + 1}) {
             IllegalArgumentException refused =
                     assertThrows(IllegalArgumentException.class, () -> store.put(new byte[length], VALUE));
@@ -314,24 +314,24 @@ class ReadPathTest {
 
     /** The mapping goes when he has left. */
     @Test
-    void aReaderKeepsTheMappingThatItsSegmentHasOutgrown() throws Exception {
+    void readerKeepsTheOldMappingAfterARemap() throws Exception {
         close();
         directory = new GateDirectory(RealDirectory.create(path));
         store = Engine.open(directory, SMALL.segmentLength(1 << 20), false);
         store.put(KEY, VALUE);
         String segment = store.stats().segments().get(0).fileName();
-        GateDirectory.Gate gate = directory.hold(Act.TOUCH, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.TOUCH, GateDirectory::segment);
         Background<byte[]> reader = Background.run(() -> store.get(KEY));
         gate.awaitArrivals(1);
-        int mapped = directory.count(Act.MAP, segment::equals);
+        int mapped = directory.count(FileOp.MAP, segment::equals);
         for (int i = 0; i < 8; i++) {
             store.put(key(i), new byte[20_000]);
         }
-        assertTrue(directory.count(Act.MAP, segment::equals) > mapped, "the segment has grown");
-        assertEquals(0, directory.count(Act.RELEASE, segment::equals), "somebody reads there");
+        assertTrue(directory.count(FileOp.MAP, segment::equals) > mapped, "the segment has grown");
+        assertEquals(0, directory.count(FileOp.RELEASE, segment::equals), "somebody reads there");
         directory.open(gate);
         assertArrayEquals(VALUE, reader.join());
-        Background.await(() -> directory.count(Act.RELEASE, segment::equals) > 0);
+        Background.await(() -> directory.count(FileOp.RELEASE, segment::equals) > 0);
     }
 
     /** Every get finds its value while the segment under it is mapped anew, sealed, merged and deleted, without end. */

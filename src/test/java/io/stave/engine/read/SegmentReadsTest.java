@@ -11,7 +11,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** How often a segment is read, counted: overwrites must stay fast when the data is larger than memory. */
+/** Counts segment reads per operation. Overwrites must stay fast when the data is larger than memory. */
 class SegmentReadsTest {
 
     private static final int KEYS = 500;
@@ -52,13 +52,13 @@ class SegmentReadsTest {
 
     /** Through a map, or through a channel. */
     private int reads() {
-        return directory.count(Act.TOUCH, GateDirectory::segment)
-                + directory.count(Act.LEND, GateDirectory::segment)
-                + directory.count(Act.READ, GateDirectory::segment);
+        return directory.count(FileOp.TOUCH, GateDirectory::segment)
+                + directory.count(FileOp.LEND, GateDirectory::segment)
+                + directory.count(FileOp.READ, GateDirectory::segment);
     }
 
     @Test
-    void aPutOfAnExistingKeyReadsNoSegment() {
+    void putOfAnExistingKeyReadsNoSegment() {
         for (int i = 0; i < KEYS; i++) {
             store.put(key(i), new byte[120]);
             store.put(ByteBuffer.wrap(key(i)), ByteBuffer.allocateDirect(80));
@@ -69,7 +69,7 @@ class SegmentReadsTest {
     }
 
     @Test
-    void aPutOfANewKeyReadsNoSegment() {
+    void putOfANewKeyReadsNoSegment() {
         for (int i = 0; i < KEYS; i++) {
             store.put(key(KEYS + i), new byte[10]);
         }
@@ -77,7 +77,7 @@ class SegmentReadsTest {
     }
 
     @Test
-    void aDeleteReadsNoSegment() throws Exception {
+    void deleteReadsNoSegment() throws Exception {
         for (int i = 0; i < KEYS; i++) {
             assertTrue(
                     i % 2 == 0
@@ -98,7 +98,7 @@ class SegmentReadsTest {
     }
 
     @Test
-    void containsAndAbsenceReadNoSegment() {
+    void containsAndMissesReadNoSegment() {
         for (int i = 0; i < KEYS; i++) {
             assertTrue(store.contains(key(i)));
             assertEquals(null, store.get(key(KEYS + i)));
@@ -107,7 +107,7 @@ class SegmentReadsTest {
     }
 
     @Test
-    void aReadReadsOneRecordOnce() {
+    void getReadsOneRecordOnce() {
         store.get(key(1));
         assertEquals(1, reads());
         store.getEntry(key(1));
@@ -118,7 +118,7 @@ class SegmentReadsTest {
 
     /** A version lies in the record only. */
     @Test
-    void aConditionOnAVersionReadsOneRecord() {
+    void versionConditionReadsOneRecord() {
         assertTrue(store.compareAndSet(key(1), 2, new byte[1]) > 0);
         assertEquals(1, reads());
         assertEquals(0, store.delete(key(1), 2));

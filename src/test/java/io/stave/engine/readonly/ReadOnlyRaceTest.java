@@ -13,11 +13,11 @@ import io.stave.CorruptionException;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
-import io.stave.Proof;
 import io.stave.ReadOnlyStave;
 import io.stave.Stave;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
+import io.stave.TestDepth;
 import io.stave.WriteOptions;
 import io.stave.engine.ReadOnlyEngine;
 import io.stave.engine.format.manifest.Manifest;
@@ -28,7 +28,7 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
@@ -55,7 +55,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a writer can do to a reader at the worst moment, and what several threads see of a refresh. */
+/** Tests worst-case races between a writer and a read-only store, and the atomicity of a refresh across threads. */
 @ExtendWith(QuietLog.class)
 class ReadOnlyRaceTest {
 
@@ -101,14 +101,14 @@ class ReadOnlyRaceTest {
     private void meanwhile(Runnable body) {
         AtomicBoolean done = new AtomicBoolean();
         files.rule((act, name, position, length) -> {
-            if (act == Act.OPEN && GateDirectory.segment(name) && done.compareAndSet(false, true)) {
+            if (act == FileOp.OPEN && GateDirectory.segment(name) && done.compareAndSet(false, true)) {
                 body.run();
             }
         });
     }
 
     @Test
-    void mergeBetweenTheManifestAndTheSegmentsIsFollowed() {
+    void openHandlesMergeAfterManifestIsRead() {
         write(0, 50);
         markSynced();
         meanwhile(writer::merge);
@@ -119,7 +119,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void mergeInTheMiddleOfARefreshIsFollowed() {
+    void refreshHandlesAConcurrentMerge() {
         write(0, 50);
         markSynced();
         try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
@@ -134,12 +134,12 @@ class ReadOnlyRaceTest {
 
     /** What is mapped needs its name no more: everything else may go while the keydir is being loaded. */
     @Test
-    void mergeAfterTheSegmentsWereMappedIsNotNoticed() {
+    void openIsUnaffectedByMergeAfterSegmentsAreMapped() {
         write(0, 50);
         markSynced();
         AtomicBoolean done = new AtomicBoolean();
         files.rule((act, name, position, length) -> {
-            if (act == Act.OPEN && name.endsWith(".hint") && done.compareAndSet(false, true)) {
+            if (act == FileOp.OPEN && name.endsWith(".hint") && done.compareAndSet(false, true)) {
                 writer.merge();
                 Background.await(this::whatWasMergedIsGone);
             }
@@ -162,12 +162,12 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void mergesWithoutEndAreAnExceptionInTheEnd() throws IOException {
+    void openGivesUpIfMergesNeverStop() throws IOException {
         write(0, 50);
         writer.close();
         AtomicInteger generations = new AtomicInteger();
         files.rule((act, name, position, length) -> {
-            if (act == Act.OPEN && GateDirectory.segment(name)) {
+            if (act == FileOp.OPEN && GateDirectory.segment(name)) {
                 generations.incrementAndGet();
                 nextGeneration();
                 throw new NoSuchFileException(path.resolve(name).toString());
@@ -187,7 +187,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void segmentThatIsMissingForGoodIsCorruption() throws IOException {
+    void permanentlyMissingSegmentIsCorruption() throws IOException {
         write(0, 50);
         writer.close();
         String missing = "0000000000000002.seg";
@@ -198,7 +198,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void shortSegmentIsCorruption() throws IOException {
+    void truncatedSegmentIsCorruption() throws IOException {
         write(0, 50);
         writer.close();
         Path file = path.resolve("0000000000000002.seg");
@@ -212,7 +212,7 @@ class ReadOnlyRaceTest {
      * With its hint a damaged record concerns its key alone, as for a writer; without it the segment has to be scanned.
      */
     @Test
-    void damagedSegmentIsCorruption() throws IOException {
+    void bitFlipInSealedSegmentIsCorruption() throws IOException {
         write(0, Keys.COUNT);
         writer.close();
         flip("0000000000000002.seg", 300);
@@ -234,7 +234,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void damageInTheActiveSegmentBelowASyncMarkerIsCorruption() throws IOException {
+    void bitFlipBeforeASyncMarkerIsCorruption() throws IOException {
         writer.put(Keys.key(0), Keys.value(0, 100));
         writer.put(Keys.key(1), Keys.value(1, 100));
         markSynced();
@@ -245,7 +245,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void readerThatMeetsDamageInARefreshShowsWhatItShowed() throws IOException {
+    void corruptionDuringRefreshKeepsThePreviousView() throws IOException {
         writer.put(Keys.key(0), Keys.value(0, 100));
         markSynced();
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {
@@ -273,14 +273,14 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void failureToReadLeavesTheReaderAsItWas() {
+    void readErrorDuringRefreshKeepsThePreviousView() {
         write(0, 50);
         markSynced();
         try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
             int mapped = files.mappings();
             write(50, 90);
             markSynced();
-            for (Act act : List.of(Act.OPEN, Act.MAP, Act.READ)) {
+            for (FileOp act : List.of(FileOp.OPEN, FileOp.MAP, FileOp.READ)) {
                 GateDirectory.Rule rule = files.fail(act, name -> name.endsWith(".seg"), new IOException("no"));
                 assertThrows(StoreIOException.class, reader::refresh, act.toString());
                 files.remove(rule);
@@ -295,7 +295,7 @@ class ReadOnlyRaceTest {
 
     /** The overlay shows all of the growth; the keydir could not take it, and is loaded afresh by the next refresh. */
     @Test
-    void growthThatFindsNoMemoryIsShownAndMadeGoodLater() {
+    void refreshWithoutMemoryIsVisibleAndCompletedLater() {
         markSynced();
         markSynced();
         try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
@@ -308,7 +308,7 @@ class ReadOnlyRaceTest {
             }
             writer.apply(batch);
             markSynced();
-            GateDirectory.Rule rule = files.fail(Act.ALLOCATE, name -> true, new IOException("no memory"));
+            GateDirectory.Rule rule = files.fail(FileOp.ALLOCATE, name -> true, new IOException("no memory"));
             assertThrows(StoreIOException.class, reader::refresh);
             for (int i = 0; i < 60_000; i++) {
                 assertTrue(reader.contains(("many" + i).getBytes()));
@@ -329,7 +329,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void manyDeletesOfOneRefreshAreAllShown() {
+    void manyDeletesInOneRefreshAreAllApplied() {
         for (int i = 0; i < 500; i++) {
             writer.put(("many" + i).getBytes(), new byte[4]);
         }
@@ -348,13 +348,13 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void closeWaitsForARefreshAndGivesEverythingBack() throws Exception {
+    void closeWaitsForRefreshAndReleasesEverything() throws Exception {
         write(0, 50);
         markSynced();
         ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false);
         write(50, 90);
         markSynced();
-        Gate gate = files.hold(Act.OPEN, GateDirectory::segment);
+        Gate gate = files.hold(FileOp.OPEN, GateDirectory::segment);
         ExecutorService pool = Executors.newFixedThreadPool(2);
         try {
             Future<Boolean> refresh = pool.submit(reader::refresh);
@@ -374,7 +374,7 @@ class ReadOnlyRaceTest {
 
     /** What is lent stays readable though a refresh gives the mapping up. */
     @Test
-    void valueThatIsLentOutlivesARefresh() {
+    void lentValueStaysValidAcrossARefresh() {
         write(0, 50);
         markSynced();
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {
@@ -400,14 +400,14 @@ class ReadOnlyRaceTest {
      */
     @Tag("proof")
     @Test
-    void noThreadSeesHalfOfARefresh() throws Exception {
+    void refreshIsAtomicForAllThreads() throws Exception {
         byte[] first = "first".getBytes();
         byte[] second = "second".getBytes();
         count(first, 1);
         count(second, 1);
         markSynced();
         markSynced();
-        int rounds = Proof.of(15, 60, 5_000);
+        int rounds = TestDepth.of(15, 60, 5_000);
         AtomicBoolean end = new AtomicBoolean();
         ExecutorService pool = Executors.newCachedThreadPool();
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {

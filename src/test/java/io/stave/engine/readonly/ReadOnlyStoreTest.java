@@ -13,7 +13,6 @@ import io.stave.Durability;
 import io.stave.Entry;
 import io.stave.MergePolicy;
 import io.stave.Options;
-import io.stave.Proof;
 import io.stave.ReadOnlyStave;
 import io.stave.RecoveryReport;
 import io.stave.SegmentStats;
@@ -21,6 +20,7 @@ import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.StoreClosedException;
 import io.stave.StoreIOException;
+import io.stave.TestDepth;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.io.RealDirectory;
@@ -47,8 +47,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A store open for reading beside its writer, on a real directory: what it shows, what it leaves alone, how it moves
- * on.
+ * Tests a read-only store next to its writer on a real directory: what it sees, that it modifies nothing, and how it
+ * refreshes.
  */
 @ExtendWith(QuietLog.class)
 class ReadOnlyStoreTest {
@@ -98,7 +98,7 @@ class ReadOnlyStoreTest {
     // ---- what it shows
 
     @Test
-    void showsWhatWasForcedAsOfTheOpen() {
+    void seesDataSyncedBeforeTheOpen() {
         put("a", "1");
         put("b", "2");
         writer.delete(key("b"));
@@ -119,7 +119,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void lastGroupOfAWriterWhoMayGoOnIsShownOnceItIsSynced() {
+    void lastGroupIsVisibleOnlyOnceMarkedSynced() {
         put("a", "1");
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {
             assertNull(get(reader, "a"), "nothing in the files tells that it was forced");
@@ -135,13 +135,13 @@ class ReadOnlyStoreTest {
 
     /** Each waits for the timer of an idle store. */
     static List<String> modes() {
-        return Proof.some(List.of("OS", "INTERVAL", "SYNC"), 3);
+        return TestDepth.some(List.of("OS", "INTERVAL", "SYNC"), 3);
     }
 
     @Tag("proof")
     @ParameterizedTest
     @MethodSource("modes")
-    void lastWriteOfAnIdleWriterIsShown(String mode) {
+    void lastWriteOfAnIdleWriterBecomesVisible(String mode) {
         writer.close();
         writer = Stave.open(path, OPTIONS);
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {
@@ -164,7 +164,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void closedStoreIsShownWhole() {
+    void closedStoreIsFullyVisible() {
         put("a", "1");
         put("a", "2");
         writer.close();
@@ -176,7 +176,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void writeThatIsNotForcedIsNeverShown() {
+    void unsyncedWriteIsNeverVisible() {
         put("a", "1");
         for (int i = 0; i < 20; i++) {
             writer.put(key("a"), new byte[] {(byte) i}, OS);
@@ -195,7 +195,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void emptyStoreHasNothing() {
+    void emptyStoreHasNoKeys() {
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {
             assertNull(get(reader, "a"));
             assertEquals(0, reader.stats().keys());
@@ -316,7 +316,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void storeThatIsNotThereIsNotMade() throws IOException {
+    void missingStoreIsNotCreated() throws IOException {
         Path none = path.resolve("none");
         assertThrows(StoreIOException.class, () -> Stave.openReadOnly(none));
         assertFalse(Files.exists(none));
@@ -332,7 +332,7 @@ class ReadOnlyStoreTest {
 
     @Test
     @DisabledOnOs(value = org.junit.jupiter.api.condition.OS.WINDOWS, disabledReason = "deletes mapped files")
-    void directoryThatVanishesIsAnExceptionAndNoLoss() throws IOException {
+    void deletedDirectoryFailsRefreshButKeepsTheView() throws IOException {
         put("a", "1");
         writer.close();
         Path copy = copy("copy");
@@ -345,7 +345,7 @@ class ReadOnlyStoreTest {
 
     @Test
     @DisabledOnOs(value = org.junit.jupiter.api.condition.OS.WINDOWS, disabledReason = "deletes mapped files")
-    void anotherStoreInTheSamePlaceIsNoticed() throws IOException {
+    void replacedStoreIsDetected() throws IOException {
         put("a", "1");
         writer.close();
         Path copy = copy("copy");
@@ -405,7 +405,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void refreshFollowsTheWriterFromSegmentToSegment() {
+    void refreshFollowsSegmentRolls() {
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {
             for (int i = 0; i < 60; i++) {
                 writer.put(Keys.key(i % 12), Keys.value(i, 700));
@@ -487,7 +487,7 @@ class ReadOnlyStoreTest {
     // ---- figures, and the end
 
     @Test
-    void figuresAreThoseOfTheMomentShown() {
+    void statsMatchTheVisibleState() {
         for (int i = 0; i < 40; i++) {
             writer.put(Keys.key(i % 12), Keys.value(i, 700));
         }
@@ -517,7 +517,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void reportIsOfTheOpenAndClaimsNoRecovery() {
+    void recoveryReportDescribesOpenWithoutRecovery() {
         put("a", "1");
         fill();
         fill();
@@ -536,7 +536,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void closedReaderSaysSo() {
+    void closedReaderRejectsCalls() {
         put("a", "1");
         markSynced();
         ReadOnlyStave reader = Stave.openReadOnly(path);
@@ -551,7 +551,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void interruptHarmsNothing() {
+    void worksOnAnInterruptedThread() {
         for (int i = 0; i < 30; i++) {
             writer.put(Keys.key(i % 12), Keys.value(i, 700));
         }

@@ -25,7 +25,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A walk shows every record with what has become of it, and a plan says what a merge would do. */
+/** Tests a read-only store's walk over all records with their status, and its merge plan. */
 class ReadViewWalkTest {
 
     private final TestClock clock = new TestClock(1_000_000);
@@ -50,7 +50,7 @@ class ReadViewWalkTest {
     }
 
     @Test
-    void everyRecordIsShownWithItsFate() {
+    void walkReportsEveryRecordWithItsStatus() {
         fill();
         clock.advance(2000);
         List<String> seen = new ArrayList<>();
@@ -64,7 +64,7 @@ class ReadViewWalkTest {
     }
 
     @Test
-    void aPlanWithoutALockIsThePlanOfTheWriter() {
+    void readOnlyMergePlanMatchesTheWritersPlan() {
         fill();
         clock.advance(2000);
         MergePlan looked;
@@ -80,7 +80,7 @@ class ReadViewWalkTest {
     }
 
     @Test
-    void behindDamageTheWalkGoesOnWhereTheHintKnowsARecord() throws IOException {
+    void walkResumesAfterCorruptionUsingTheHint() throws IOException {
         fill();
         Path segment = store.resolve("0000000000000001.seg");
         byte[] file = Files.readAllBytes(segment);
@@ -108,7 +108,7 @@ class ReadViewWalkTest {
     }
 
     @Test
-    void aVisitorMayNeitherRefreshNorClose() {
+    void visitorCannotRefreshOrClose() {
         fill();
         try (ReadOnlyStave reader = Stave.openReadOnly(store, options)) {
             assertThrows(IllegalStateException.class, () -> reader.walk(record -> reader.refresh()));

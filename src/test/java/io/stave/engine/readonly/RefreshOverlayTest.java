@@ -8,11 +8,11 @@ import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.Mapping;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.CompactKeydir;
-import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.Location;
 import io.stave.engine.read.ReadPath;
 import io.stave.engine.segments.LiveSegments;
-import io.stave.engine.segments.Overlay.Answer;
+import io.stave.engine.segments.Overlay.Result;
 import io.stave.engine.support.LogFile;
 import java.util.HashMap;
 import java.util.List;
@@ -20,13 +20,13 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What a refresh changes, before it is in the keydir. */
+/** Tests the overlay that holds the changes of a refresh until they are in the keydir. */
 class RefreshOverlayTest {
 
     private record Key(long high, int low) {}
 
     private final RefreshOverlay overlay = new RefreshOverlay();
-    private static final KeyRange NO_KEY = new KeyRange();
+    private static final KeySlice NO_KEY = new KeySlice();
 
     private final Location location = new Location();
 
@@ -35,20 +35,20 @@ class RefreshOverlayTest {
     }
 
     @Test
-    void saysNothingAboutOtherKeys() {
-        assertEquals(Answer.UNKNOWN, overlay.find(1, 2, location));
+    void otherKeysAreUnknown() {
+        assertEquals(Result.UNKNOWN, overlay.find(1, 2, location));
         overlay.put(1, 2, 3, 100, 50, Location.EXPIRY);
-        assertEquals(Answer.UNKNOWN, overlay.find(1, 3, location));
-        assertEquals(Answer.UNKNOWN, overlay.find(2, 2, location));
-        assertEquals(Answer.PRESENT, overlay.find(1, 2, location));
+        assertEquals(Result.UNKNOWN, overlay.find(1, 3, location));
+        assertEquals(Result.UNKNOWN, overlay.find(2, 2, location));
+        assertEquals(Result.PRESENT, overlay.find(1, 2, location));
         assertEquals("segment 3, offset 100, length 50, flags 1", text(location));
         overlay.delete(1, 2);
-        assertEquals(Answer.ABSENT, overlay.find(1, 2, location));
+        assertEquals(Result.ABSENT, overlay.find(1, 2, location));
         assertEquals(1, overlay.count());
     }
 
     @Test
-    void isAMapThroughAllItsGrowth() {
+    void behavesLikeAMapWhileGrowing() {
         Random random = new Random(7);
         Map<Key, String> expected = new HashMap<>();
         for (int i = 0; i < 20_000; i++) {
@@ -63,8 +63,8 @@ class RefreshOverlayTest {
         }
         assertEquals(expected.size(), overlay.count());
         expected.forEach((key, at) -> {
-            Answer found = overlay.find(key.high, key.low, location);
-            assertEquals(at, found == Answer.ABSENT ? "" : text(location));
+            Result found = overlay.find(key.high, key.low, location);
+            assertEquals(at, found == Result.ABSENT ? "" : text(location));
         });
         Map<Key, String> shown = new HashMap<>();
         overlay.forEach((high, low, at) -> shown.put(new Key(high, low), at == null ? "" : text(at)));
@@ -73,7 +73,7 @@ class RefreshOverlayTest {
 
     /** Before it is copied, while it is, and after it was taken away, readers find the same. */
     @Test
-    void copyingItIntoTheKeydirIsNoChangeForReaders() {
+    void applyingToTheKeydirIsInvisibleToReaders() {
         SimulatedDirectory directory = new SimulatedDirectory();
         CompactKeydir keydir = new CompactKeydir(new KeydirMemory(directory, Runnable::run));
         Segment one = segment(1);
@@ -93,7 +93,7 @@ class RefreshOverlayTest {
         ReadPath.View through = new ReadPath.View(overlay, keydir, segments);
         ReadPath.View without = new ReadPath.View(null, keydir, segments);
         String before = contents(through);
-        overlay.settle(keydir, segments);
+        overlay.applyTo(keydir, segments);
         assertEquals(before, contents(through));
         assertEquals(before, contents(without));
         assertTrue(before.contains("149: segment 2, offset 1149"));

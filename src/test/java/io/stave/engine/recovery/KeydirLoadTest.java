@@ -24,21 +24,21 @@ import io.stave.StaveException;
 import io.stave.StaveReader;
 import io.stave.StoreFailedException;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
 import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.keydir.ChosenKeydir;
-import io.stave.engine.model.Held;
 import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.SimulatedProcess;
 import io.stave.engine.segments.StoreFiles;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
@@ -68,7 +68,7 @@ class KeydirLoadTest {
             .durability(Durability.OS)
             .mergePolicy(MergePolicy.manual()));
 
-    private final Map<Integer, Held> expected = new TreeMap<>();
+    private final Map<Integer, ModelValue> expected = new TreeMap<>();
     private SimulatedDirectory disk = new SimulatedDirectory();
     private Random random = new Random(1);
 
@@ -83,15 +83,15 @@ class KeydirLoadTest {
         createStore();
         for (int life = 0; life < 3; life++) {
             try (Stave store = openDeferred()) {
-                Map<Integer, Held> before = new TreeMap<>(expected);
+                Map<Integer, ModelValue> before = new TreeMap<>(expected);
                 try (Snapshot snapshot = store.snapshot()) {
                     do {
                         write(store, random.nextInt(6));
                         assertContents(store);
                         assertEquals(expected, range(store));
-                    } while (Inside.loadNextHint(store) && random.nextInt(20) > 0);
+                    } while (StoreInternals.loadNextHint(store) && random.nextInt(20) > 0);
                     if (life == 1) {
-                        Inside.keydirLoad(store).await();
+                        StoreInternals.keydirLoad(store).await();
                     }
                     assertEquals(before, collect(snapshot.entries()));
                 }
@@ -112,7 +112,7 @@ class KeydirLoadTest {
             write(store, 30);
             assertContents(store);
             assertTrue(store.health().ready());
-            assertFalse(Inside.keydirLoad(store).isComplete());
+            assertFalse(StoreInternals.keydirLoad(store).isComplete());
         }
     }
 
@@ -127,7 +127,7 @@ class KeydirLoadTest {
                 if (round % 3 == 1) {
                     writer.merge();
                 }
-                Inside.periodicSync(writer).mark();
+                StoreInternals.periodicSync(writer).mark();
                 reader.refresh();
                 assertContents(reader);
             }
@@ -155,7 +155,7 @@ class KeydirLoadTest {
     void mergeAndStatisticsWaitForTheLoad() throws Exception {
         createStore();
         GateDirectory directory = new GateDirectory(disk);
-        Gate loader = directory.hold(Act.READ, name -> name.equals(HintFile.name(1)) && isLoaderThread());
+        Gate loader = directory.hold(FileOp.READ, name -> name.equals(HintFile.name(1)) && isLoaderThread());
         try (Stave store = Engine.open(directory, OPTIONS, false, 0)) {
             loader.awaitArrivals(1);
             Background<MergeReport> merge = Background.run(store::merge).awaitWaiting();
@@ -182,7 +182,7 @@ class KeydirLoadTest {
         Stave store = Engine.open(directory, OPTIONS, true, 0);
         assertContents(store);
         directory.rule((act, name, position, length) -> {
-            if (act == Act.WRITE) {
+            if (act == FileOp.WRITE) {
                 written.add(name);
             }
         });
@@ -271,7 +271,7 @@ class KeydirLoadTest {
 
     private Stave openDeferred() {
         Stave store = Engine.open(disk, OPTIONS, true, 0);
-        assertTrue(Inside.keydirLoad(store).isDeferred());
+        assertTrue(StoreInternals.keydirLoad(store).isDeferred());
         return store;
     }
 
@@ -306,16 +306,16 @@ class KeydirLoadTest {
                     assertEquals(Stave.NO_VERSION, store.compareAndSet(key, version + 1, value));
                     long next = store.compareAndSet(key, version, value);
                     assertNotEquals(Stave.NO_VERSION, next);
-                    expected.put(number, new Held(next, value));
+                    expected.put(number, new ModelValue(next, value));
                 }
                 case 2 -> {
                     int other = (number + 1) % KEYS;
                     Batch batch =
                             new Batch().require(key, version).put(key, value).delete(key(other));
-                    expected.put(number, new Held(store.apply(batch).firstVersion(), value));
+                    expected.put(number, new ModelValue(store.apply(batch).firstVersion(), value));
                     expected.remove(other);
                 }
-                default -> expected.put(number, new Held(store.put(key, value), value));
+                default -> expected.put(number, new ModelValue(store.put(key, value), value));
             }
         }
     }
@@ -324,7 +324,7 @@ class KeydirLoadTest {
         for (int number = 0; number < KEYS; number++) {
             Entry entry = store.getEntry(key(number));
             if (expected.containsKey(number)) {
-                assertEquals(expected.get(number), new Held(entry.version(), entry.value()), "key " + number);
+                assertEquals(expected.get(number), new ModelValue(entry.version(), entry.value()), "key " + number);
             } else {
                 assertNull(entry, "key " + number);
             }
@@ -342,16 +342,16 @@ class KeydirLoadTest {
         }
     }
 
-    private static Map<Integer, Held> range(Stave store) {
+    private static Map<Integer, ModelValue> range(Stave store) {
         try (Range.Cursor<Entry> entries = store.range(null, null).entries()) {
             return collect(entries);
         }
     }
 
-    private static Map<Integer, Held> collect(Iterator<Entry> entries) {
-        Map<Integer, Held> found = new TreeMap<>();
-        entries.forEachRemaining(entry ->
-                assertNull(found.put(ByteBuffer.wrap(entry.key()).getInt(), new Held(entry.version(), entry.value()))));
+    private static Map<Integer, ModelValue> collect(Iterator<Entry> entries) {
+        Map<Integer, ModelValue> found = new TreeMap<>();
+        entries.forEachRemaining(entry -> assertNull(
+                found.put(ByteBuffer.wrap(entry.key()).getInt(), new ModelValue(entry.version(), entry.value()))));
         return found;
     }
 }

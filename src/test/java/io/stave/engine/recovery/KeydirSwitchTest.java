@@ -27,7 +27,7 @@ class KeydirSwitchTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     private static byte[] key(int i) {
@@ -35,7 +35,7 @@ class KeydirSwitchTest {
     }
 
     @Test
-    void eitherKeydirOpensWhatTheOtherHasLeft() throws IOException {
+    void eitherKeydirOpensStoreClosedByTheOther() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
 
         int written = 0;

@@ -24,7 +24,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How far segments are synced that somebody may be appending to. */
+/** Tests how the synced end of each segment is determined while a writer may be appending. */
 class LogTailerTest {
 
     private static final int NOTHING = SegmentHeader.LENGTH;
@@ -73,13 +73,13 @@ class LogTailerTest {
     }
 
     @Test
-    void whatNoSyncMarkerFollowsIsNotSynced() throws IOException {
+    void dataWithoutALaterSyncMarkerIsNotSynced() throws IOException {
         assertArrayEquals(
                 new long[] {NOTHING}, ends(new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2")));
     }
 
     @Test
-    void lastSyncMarkerCounts() throws IOException {
+    void lastSyncMarkerDeterminesTheEnd() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
         int synced = file.end();
         file.syncMarker().put(3, "c", "3");
@@ -88,7 +88,7 @@ class LogTailerTest {
     }
 
     @Test
-    void lookingAgainGoesOnWhereItStopped() throws IOException {
+    void nextScanResumesWhereTheLastStopped() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         assertArrayEquals(new long[] {NOTHING}, ends(file));
         int first = file.end();
@@ -103,7 +103,7 @@ class LogTailerTest {
     }
 
     @Test
-    void syncMarkerInASuccessorMarksSyncedAllBefore() throws IOException {
+    void syncMarkerInSuccessorCoversEarlierSegments() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
         LogFile second = LogFile.after(first, 2, 3).put(3, "c", "3");
         LogFile third = LogFile.after(second, 3, 4).syncMarker(64).put(4, "d", "4");
@@ -111,7 +111,7 @@ class LogTailerTest {
     }
 
     @Test
-    void segmentThatTheLogHadNotComeToIsLookedAtAgain() throws IOException {
+    void preallocatedSegmentIsScannedAgain() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         int synced = first.end();
         first.syncMarker();
@@ -123,7 +123,7 @@ class LogTailerTest {
     }
 
     @Test
-    void logGoesAroundASegmentThatHoldsNothing() throws IOException {
+    void emptySegmentIsSkipped() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile empty = LogFile.after(first, 2, 2);
         LogFile third = new LogFile(3, 2, 1, first.end()).syncMarker(64).put(2, "b", "2");
@@ -132,7 +132,7 @@ class LogTailerTest {
 
     /** It says that the segments before are forced, and that is true; the link in front of it was not. */
     @Test
-    void syncMarkerForTheHeaderAloneMayOutliveTheLink() throws IOException {
+    void headerOnlySyncMarkerIsValidWithoutTheLink() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         LogFile second =
                 new LogFile(2, 3, 1, 0).raw(20, 0).raw(500, 0).syncMarker(64).put(3, "c", "3");
@@ -143,7 +143,7 @@ class LogTailerTest {
 
     /** What a later segment marks as synced would be shown with a hole before it. */
     @Test
-    void segmentWithRecordsThatNoneFollowsIsCorruption() throws IOException {
+    void nonEmptySegmentWithoutSuccessorLinkIsCorruption() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = new LogFile(2, 2, 1, 0).put(2, "b", "2").syncMarker();
         CorruptionException e = assertThrows(CorruptionException.class, () -> ends(first, second));
@@ -152,7 +152,7 @@ class LogTailerTest {
 
     /** A sync marker that was found stays found, though nobody looks at it again. */
     @Test
-    void whatWasSyncedOnceStaysSo() throws IOException {
+    void syncedEndNeverMovesBack() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = LogFile.after(first, 2, 2).syncMarker(64).put(2, "b", "2");
         assertArrayEquals(new long[] {first.end(), NOTHING}, ends(first, second));
@@ -160,7 +160,7 @@ class LogTailerTest {
     }
 
     @Test
-    void successorWithoutSyncMarkerSaysNothing() throws IOException {
+    void successorWithoutSyncMarkerProvesNothing() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         int synced = first.end();
         first.syncMarker().put(2, "b", "2");
@@ -169,7 +169,7 @@ class LogTailerTest {
     }
 
     @Test
-    void manifestCanVouchLikeASyncMarker() throws IOException {
+    void syncedLengthInManifestActsAsSyncMarker() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         int forced = file.end();
         manifest = manifest.with(file.active().withForced(forced));
@@ -178,7 +178,7 @@ class LogTailerTest {
     }
 
     @Test
-    void recordThatIsBeingWrittenIsNoDamage() throws IOException {
+    void partiallyWrittenRecordIsNotCorruption() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int synced = file.end();
         file.syncMarker();
@@ -196,7 +196,7 @@ class LogTailerTest {
 
     /** An append that failed is undone, and others take its place: at other offsets. */
     @Test
-    void walkBeginsAnewWhereAnAppendWasUndone() throws IOException {
+    void scanRestartsAfterAnUndoneAppend() throws IOException {
         LogFile before = new LogFile(1, 1)
                 .put(1, "a", "1")
                 .syncMarker()
@@ -213,7 +213,7 @@ class LogTailerTest {
     }
 
     @Test
-    void damageBelowASyncMarkerIsFoundWhenItIsRead() throws IOException {
+    void corruptionBeforeSyncMarkerIsFoundOnRead() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         int at = new LogFile(1, 1).put(1, "a", "1").end();
         int synced = file.end();
@@ -226,7 +226,7 @@ class LogTailerTest {
     }
 
     @Test
-    void zerosBelowASyncMarkerAreFoundByAThoroughLook() throws IOException {
+    void thoroughScanFindsZerosBeforeASyncMarker() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         file.raw(40, 0);
         int synced = file.end();
@@ -237,14 +237,14 @@ class LogTailerTest {
     }
 
     @Test
-    void segmentsThatDoNotFollowOneAnotherAreCorrupt() throws IOException {
+    void brokenSegmentChainIsCorruption() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = new LogFile(2, 2, 7, 500).syncMarker(64).put(2, "b", "2");
         assertThrows(CorruptionException.class, () -> ends(first, second));
     }
 
     @Test
-    void batchIsSyncedAsAWhole() throws IOException {
+    void batchIsSyncedAtomically() throws IOException {
         LogFile file = new LogFile(1, 1).putOfBatch(1, "a", "1").put(2, "b", "2");
         int synced = file.end();
         file.syncMarker().putOfBatch(3, "c", "3");
@@ -253,7 +253,7 @@ class LogTailerTest {
     }
 
     @Test
-    void segmentThatIsGoneIsToldToTheCaller() throws IOException {
+    void missingSegmentThrowsNoSuchFile() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         ends(file);
         directory.delete(file.name());

@@ -25,8 +25,8 @@ import io.stave.engine.io.Operation;
 import io.stave.engine.io.Replay;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.WritableFile;
-import io.stave.engine.model.Held;
 import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
 import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.LogFile;
 import io.stave.engine.support.Silence;
@@ -42,15 +42,18 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Recovery reads until it knows, then acts, and comes to the same end however often it is interrupted (I10). */
+/**
+ * Tests that recovery only reads until it has decided what to do, and reaches the same state however often it is
+ * interrupted (I10).
+ */
 class RecoveryTest {
 
     private static final Options OPTIONS = Options.defaults().segmentLength(4096);
-    private static final WriteOptions UNFORCED = WriteOptions.defaults().durability(Durability.OS);
+    private static final WriteOptions UNSYNCED = WriteOptions.defaults().durability(Durability.OS);
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     private static Stave open(SimulatedDirectory directory) {
@@ -110,7 +113,7 @@ class RecoveryTest {
     }
 
     @Test
-    void tornLogIsCutAndEverythingAboutItReported() throws IOException {
+    void tornLogIsTruncatedAndReported() throws IOException {
         SimulatedDirectory directory = torn();
         try (Stave store = open(directory)) {
             assertTrue(show(store).startsWith("a=- b=2 c=3 d=5 e=- torn=- stray=- 1:"), () -> show(store));
@@ -153,7 +156,7 @@ class RecoveryTest {
 
     /** The process was killed before it forced the log, and the power fails after the next has begun. */
     @Test
-    void theLogIsForcedBeforeItIsListedAsSealed() throws IOException {
+    void logIsSyncedBeforeItIsListedAsSealed() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         LogFile log = new LogFile(1, 0).put(1, "a", "1").put(2, "b", "2").saveTo(directory);
         String name = "0000000000000001.seg";
@@ -230,7 +233,7 @@ class RecoveryTest {
     }
 
     @Test
-    void sealedSegmentThatBecameShorterIsRefusedEvenWithItsHint() throws IOException {
+    void truncatedSealedSegmentIsRejectedDespiteItsHint() throws IOException {
         SimulatedDirectory directory = closed(8);
         byte[] content = directory.content("0000000000000001.seg");
         directory.damage("0000000000000001.seg", java.util.Arrays.copyOf(content, 200));
@@ -241,7 +244,7 @@ class RecoveryTest {
 
     /** A file out of a backup: every record in it verifies, and it is as long as it should be. */
     @Test
-    void sealedSegmentWithOtherRecordsThanItWasSealedWithIsRefused() throws IOException {
+    void sealedSegmentWithWrongDigestIsRejected() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         ListedSegment sealed =
                 new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2").sealed();
@@ -253,7 +256,7 @@ class RecoveryTest {
     }
 
     @Test
-    void segmentsWithoutAManifestAreNotBuriedUnderANewStore() throws IOException {
+    void dataFilesWithoutManifestPreventStoreCreation() throws IOException {
         for (String left : List.of("0000000000000001.seg", "0000000000000001.hint")) {
             SimulatedDirectory directory = new SimulatedDirectory();
             directory.damage(left, new byte[100]);
@@ -266,7 +269,7 @@ class RecoveryTest {
     }
 
     @Test
-    void storeThatShallNotBeCreatedIsNot() throws IOException {
+    void storeIsNotCreatedWithoutCreateIfMissing() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         assertThrows(StoreIOException.class, () -> Engine.open(directory, OPTIONS.createIfMissing(false), true));
         assertEquals(List.of(), directory.afterCrash(CrashState.everything()).list());
@@ -286,9 +289,9 @@ class RecoveryTest {
     }
 
     @Test
-    void missingHintsAreMadeAgainAndAreNotCalledRejected() throws IOException {
+    void missingHintsAreRebuiltAndNotCountedAsRejected() throws IOException {
         SimulatedDirectory directory = closed(30);
-        Map<Integer, Held> before;
+        Map<Integer, ModelValue> before;
         try (Stave store = open(directory.afterCrash(CrashState.everything()))) {
             before = StoreModel.contents(store);
         }
@@ -313,7 +316,7 @@ class RecoveryTest {
     }
 
     @Test
-    void progressGoesForwardThroughThePhasesToTheirEnds() throws IOException {
+    void progressIsMonotonicAndCompletesEachPhase() throws IOException {
         record Step(RecoveryProgress.Phase phase, long done, long total) {}
         List<Step> steps = new ArrayList<>();
         RecoveryProgress listener = (phase, done, total) -> steps.add(new Step(phase, done, total));
@@ -332,7 +335,7 @@ class RecoveryTest {
 
     /** I3: what was reserved and lost is never issued again, neither sequences nor segment ids. */
     @Test
-    void noVersionAndNoSegmentIdIsEverUsedTwice() throws IOException {
+    void versionsAndSegmentIdsAreNeverReused() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         Set<Long> versions = new HashSet<>();
         Set<String> segments = new HashSet<>();
@@ -341,7 +344,7 @@ class RecoveryTest {
             Stave store = open(directory);
             for (int i = 0; i < 5; i++) {
                 long version =
-                        store.put(Keys.key(i), Keys.value(i, 1500), i % 2 == 0 ? UNFORCED : WriteOptions.defaults());
+                        store.put(Keys.key(i), Keys.value(i, 1500), i % 2 == 0 ? UNSYNCED : WriteOptions.defaults());
                 assertTrue(versions.add(version) && version > last, "version " + version + " after " + last);
                 last = version;
             }

@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Where the log ends that a crash left behind, and what a tear is told from corruption by (I4). */
+/**
+ * Tests how recovery finds the end of the log after a crash, and how it distinguishes a torn write from corruption
+ * (I4).
+ */
 class UnsealedLogTest {
 
     private final SimulatedDirectory directory = new SimulatedDirectory();
@@ -50,7 +53,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void wholeLogIsKeptAsItIs() throws IOException {
+    void intactLogIsKeptUnchanged() throws IOException {
         LogFile first = new LogFile(1, 5).put(5, "a", "1").syncMarker().tombstone(6, "a");
         LogFile second = LogFile.after(first, 2, 7).syncMarker(64).put(8, "b", "2");
         walk(first, second);
@@ -62,7 +65,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void zerosAreALegalTail() throws IOException {
+    void trailingZerosAreValid() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         ListedSegment sealed = file.sealed();
         walk(file.raw(5000, 0));
@@ -71,7 +74,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void recordThatWasNotWrittenWholeIsCut() throws IOException {
+    void tornRecordIsTruncated() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         ListedSegment sealed = file.sealed();
         int end = file.end();
@@ -87,7 +90,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void everythingBehindATearGoesWithIt() throws IOException {
+    void everythingAfterATornRecordIsDropped() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         ListedSegment kept = first.sealed();
         first.put(2, "b", "2").damage(first.end() - 1);
@@ -101,7 +104,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void segmentThatTheLogHadNotComeToIsDroppedWithoutAWord() throws IOException {
+    void unusedPreallocatedSegmentIsSilentlyDropped() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile ahead = new LogFile(2, 1, 1, 0).raw(4000, 0);
         walk(first, ahead);
@@ -113,7 +116,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void itIsNotAmongThoseThatWereLostBehindATear() throws IOException {
+    void unusedSegmentIsNotReportedAsLostAfterATear() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         LogFile ahead = new LogFile(2, 1, 1, 0).raw(4000, 0);
         walk(first.damage(first.end() - 1), ahead);
@@ -138,7 +141,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void linkThatIsLostBelowASyncMarkerIsCorruption() {
+    void lostLinkBeforeASyncMarkerIsCorruption() {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = new LogFile(2, 2, 1, 0)
                 .raw(SegmentLink.LENGTH, 0)
@@ -151,7 +154,7 @@ class UnsealedLogTest {
 
     /** Its first append had failed, and it was to be dropped: nobody has forced its link. */
     @Test
-    void logGoesAroundASegmentThatHoldsNothing() throws IOException {
+    void emptySegmentIsSkipped() throws IOException {
         for (boolean linked : new boolean[] {true, false}) {
             LogFile first = new LogFile(1, 1).put(1, "a", "1");
             LogFile empty = linked ? LogFile.after(first, 2, 2) : new LogFile(2, 2, 1, 0);
@@ -171,7 +174,7 @@ class UnsealedLogTest {
      * The end of the first segment was never written, and zeros look like a legal end: only the successor knows better.
      */
     @Test
-    void segmentThatIsShorterThanItsSuccessorSaysIsTorn() throws IOException {
+    void segmentShorterThanItsSuccessorsLinkIsTorn() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         ListedSegment kept = first.sealed();
         LogFile second = new LogFile(2, 3, 1, first.end() + 22).put(3, "c", "3");
@@ -183,7 +186,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void nothingBehindWhatTheSuccessorSaysBelongsToTheLog() throws IOException {
+    void bytesBeyondTheLinkedLengthAreIgnored() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         ListedSegment kept = first.sealed();
         LogFile second = LogFile.after(first, 2, 3).put(3, "c", "3");
@@ -195,7 +198,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void tearBelowASyncMarkerIsCorruption() throws IOException {
+    void tearBeforeASyncMarkerIsCorruption() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int damaged = file.end() - 1;
         file.syncMarker().put(2, "b", "2").damage(damaged);
@@ -205,7 +208,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void syncMarkerBehindATornRecordCountsOnlyForWhatLiesBelowWhatItMarksSynced() throws IOException {
+    void syncMarkerAfterTearCoversOnlyItsSyncedLength() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int forced = file.end();
         file.syncMarker().put(2, "torn", "2");
@@ -220,7 +223,7 @@ class UnsealedLogTest {
 
     /** The record was appended while the force was running, and the sync marker for that force behind it. */
     @Test
-    void syncMarkerForExactlyWhatLiesBeforeATearDoesNotVouchForIt() throws IOException {
+    void syncMarkerEndingAtTheTearDoesNotCoverIt() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int forced = file.end();
         file.put(2, "torn", "2");
@@ -233,7 +236,7 @@ class UnsealedLogTest {
 
     /** The MANIFEST of a merge says how far the log was forced, for no sync marker may say so yet. */
     @Test
-    void tearBelowWhatTheManifestVouchesForIsCorruption() throws IOException {
+    void tearWithinManifestSyncedLengthIsCorruption() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         int forced = first.end();
         first.put(2, "b", "2").damage(forced + 1).saveTo(directory);
@@ -247,7 +250,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void lostTailBelowWhatTheManifestVouchesForIsCorruption() throws IOException {
+    void lostTailWithinManifestSyncedLengthIsCorruption() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         first.saveTo(directory);
         long forced = first.end() + 30L;
@@ -256,7 +259,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void tearIsCorruptionIfTheManifestVouchesForALaterSegment() throws IOException {
+    void tearIsCorruptionIfManifestMarksLaterSegmentSynced() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         first.damage(first.end() - 1).saveTo(directory);
         LogFile second = LogFile.after(first, 2, 2).put(2, "b", "2");
@@ -267,7 +270,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void syncMarkerInALaterSegmentMakesATearCorruption() throws IOException {
+    void tearIsCorruptionIfLaterSegmentHasSyncMarker() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         first.damage(first.end() - 1);
         LogFile second = LogFile.after(first, 2, 2).put(2, "b", "2");
@@ -277,14 +280,14 @@ class UnsealedLogTest {
     }
 
     @Test
-    void syncMarkerInALaterSegmentMakesALostTailCorruption() throws IOException {
+    void lostTailIsCorruptionIfLaterSegmentHasSyncMarker() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = new LogFile(2, 3, 1, first.end() + 30).syncMarker(64).put(3, "b", "2");
         assertThrows(CorruptionException.class, () -> walk(first, second));
     }
 
     @Test
-    void recordWithASmallerSequenceIsAnOldOneAndEndsTheLog() throws IOException {
+    void decreasingSequenceEndsTheLog() throws IOException {
         LogFile file = new LogFile(1, 1).put(5, "a", "1");
         ListedSegment kept = file.sealed();
         walk(file.put(4, "b", "2"));
@@ -294,14 +297,14 @@ class UnsealedLogTest {
     }
 
     @Test
-    void recordBelowTheBaseSequenceIsAnOldOne() throws IOException {
+    void recordBelowTheBaseSequenceIsStale() throws IOException {
         walk(new LogFile(1, 10).put(9, "a", "1"));
         assertEquals(List.of(), log.kept());
         assertEquals(List.of(1L), ids(log.dropped()));
     }
 
     @Test
-    void batchWithoutItsEndIsCutAsAWhole() throws IOException {
+    void incompleteBatchIsTruncatedEntirely() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         ListedSegment kept = file.sealed();
         walk(file.putOfBatch(2, "b", "2").putOfBatch(3, "c", "3"));
@@ -311,7 +314,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void batchWithItsEndIsKept() throws IOException {
+    void completeBatchIsKept() throws IOException {
         LogFile file = new LogFile(1, 1).putOfBatch(2, "b", "2").put(3, "c", "3");
         walk(file);
         assertEquals(List.of(file.sealed()), log.kept());
@@ -319,7 +322,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void segmentWithoutRecordsIsDroppedAndIsNoCut() throws IOException {
+    void emptySegmentIsDroppedWithoutReportingTruncation() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = LogFile.after(first, 2, 2).raw(4096, 0);
         walk(first, second);
@@ -330,7 +333,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void listedSegmentThatIsMissingIsCorruption() throws IOException {
+    void missingListedSegmentIsCorruption() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").saveTo(directory);
         LogFile second = LogFile.after(first, 2, 2);
         CorruptionException e =
@@ -340,7 +343,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void damagedHeaderIsCorruptionForItWasForcedBeforeItWasListed() {
+    void invalidHeaderOfListedSegmentIsCorruption() {
         assertThrows(
                 CorruptionException.class,
                 () -> walk(new LogFile(1, 1).put(1, "a", "1").damage(40)));

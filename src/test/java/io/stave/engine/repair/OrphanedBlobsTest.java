@@ -18,7 +18,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A large value whose record is lost lies in a file of its own, which a repair keeps. */
+/** Tests that a repair preserves the blob file of a lost record. */
 class OrphanedBlobsTest {
 
     private static final Options OPTIONS =
@@ -47,7 +47,7 @@ class OrphanedBlobsTest {
     }
 
     @Test
-    void theBlobOfALostRecordGoesToTheQuarantineAndTheOthersStay() throws IOException {
+    void onlyTheBlobOfALostRecordIsQuarantined() throws IOException {
         try (Stave store = Stave.open(path, OPTIONS)) {
             store.put("lost".getBytes(), value(1));
             store.put("kept".getBytes(), value(2));

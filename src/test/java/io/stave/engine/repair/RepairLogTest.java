@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a repair keeps of a log that was never sealed: what is synced and verifies, and behind the last sync marker what
- * an open would have kept (I4).
+ * Tests what a repair keeps of an unsealed log: all intact synced records and, after the last sync marker, what an open
+ * would keep (I4).
  */
 class RepairLogTest {
 
@@ -80,7 +80,7 @@ class RepairLogTest {
     }
 
     @Test
-    void goodRecordsOfTheLastSyncedBatchAreKept() throws IOException {
+    void intactRecordsOfTheLastSyncedBatchAreKept() throws IOException {
         LogFile log = new LogFile(1, 1).put(1, "a", "1").syncMarker();
         log.putOfBatch(2, "b", "2").putOfBatch(3, "c", "3").put(4, "d", "4");
         log.damage(log.end() - 1).syncMarker();
@@ -88,7 +88,7 @@ class RepairLogTest {
     }
 
     @Test
-    void whatLiesBehindATearDoesNotComeBack() throws IOException {
+    void recordsAfterATearAreNotResurrected() throws IOException {
         for (boolean corrupt : List.of(false, true)) {
             LogFile log = new LogFile(1, 1).put(1, "a", "1");
             int synced = log.end() - 1;
@@ -103,7 +103,7 @@ class RepairLogTest {
     }
 
     @Test
-    void segmentsBehindATearDoNotComeBack() throws IOException {
+    void segmentsAfterATearAreNotResurrected() throws IOException {
         for (boolean corrupt : List.of(false, true)) {
             LogFile first = new LogFile(1, 1).put(1, "a", "1");
             int synced = first.end() - 1;
@@ -128,7 +128,7 @@ class RepairLogTest {
 
     /** Zeros where the successor says there were records: a hole that looks like a legal end. */
     @Test
-    void whatLiesBehindAHoleDoesNotComeBack() throws IOException {
+    void recordsAfterAHoleAreNotResurrected() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         first.damage(first.end() - 1).syncMarker().put(2, "b", "2");
         LogFile second = new LogFile(2, 4, 1, first.end() + 22).put(4, "d", "4");
@@ -136,14 +136,14 @@ class RepairLogTest {
     }
 
     @Test
-    void anUnfinishedBatchBehindTheLastSyncMarkerDoesNotComeBack() throws IOException {
+    void incompleteUnsyncedBatchIsDropped() throws IOException {
         LogFile log = new LogFile(1, 1).put(1, "a", "1");
         log.damage(log.end() - 1).syncMarker().put(2, "b", "2").putOfBatch(3, "c", "3");
         assertEquals("b", repaired(store(log.raw(50, 0))));
     }
 
     @Test
-    void aSyncMarkerInALaterSegmentVouchesForAllBefore() throws IOException {
+    void syncMarkerInLaterSegmentCoversEarlierOnes() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         first.damage(first.end() - 1).put(3, "c", "3");
         LogFile second = LogFile.after(first, 2, 4).put(4, "d", "4");
@@ -154,7 +154,7 @@ class RepairLogTest {
 
     /** As good as a sync marker: the MANIFEST says how far a segment was forced. */
     @Test
-    void whatTheManifestVouchesForIsKept() throws IOException {
+    void recordsWithinManifestSyncedLengthAreKept() throws IOException {
         LogFile log = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         log.damage(log.end() - 1).put(3, "c", "3");
         int forced = log.end();
@@ -167,7 +167,7 @@ class RepairLogTest {
 
     /** A header says where the segment before ended; without it only the sequences do. */
     @Test
-    void aSegmentWhoseHeaderIsDamagedGoesOnWhereTheOneBeforeEnds() throws IOException {
+    void segmentWithCorruptHeaderContinuesItsPredecessor() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
         LogFile second = LogFile.after(first, 2, 3).put(3, "c", "3").put(4, "d", "4");
         second.damage(second.end() - 1).damage(20);
@@ -179,7 +179,7 @@ class RepairLogTest {
      * unless they are.
      */
     @Test
-    void aLastRecordThatEndsInZerosIsKeptWhereNobodySaysWhereItEnds() throws IOException {
+    void lastRecordEndingInZerosIsKeptIfLengthIsUnknown() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "lost", "0");
         int lost = first.end();
         first.damage(lost - 1).put(2, "a", "1").put(3, "b", "\0".repeat(50));
@@ -194,14 +194,14 @@ class RepairLogTest {
     }
 
     @Test
-    void aSegmentWhoseHeaderIsDamagedIsNotKeptBehindAHole() throws IOException {
+    void segmentWithCorruptHeaderIsDroppedAfterAHole() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
         LogFile second = new LogFile(2, 4, 1, first.end() + 22).put(4, "d", "4");
         assertEquals("a b", repaired(store(first.raw(100, 0), second.damage(20))));
     }
 
     @Test
-    void aSegmentThatIsGoneEndsTheLogUnlessALaterOneIsSynced() throws IOException {
+    void missingSegmentEndsLogUnlessALaterOneIsSynced() throws IOException {
         for (boolean synced : List.of(false, true)) {
             LogFile first = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
             LogFile second = LogFile.after(first, 2, 3).put(3, "c", "3");

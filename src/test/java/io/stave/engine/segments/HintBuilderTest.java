@@ -29,8 +29,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * A hint has for each key physically in the segment the record with the highest sequence there, whatever other segments
- * hold.
+ * Tests that a hint holds, for each key in its segment, the record with the highest sequence in that segment,
+ * regardless of other segments.
  */
 class HintBuilderTest {
 
@@ -90,7 +90,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void hintAgreesWithTheSegmentWhateverIsInIt() throws IOException, BadHintException {
+    void hintMatchesRandomSegments() throws IOException, BadHintException {
         Random random = new Random(7);
         for (int round = 1; round <= 20; round++) {
             LogFile file = new LogFile(round, 1);
@@ -128,7 +128,7 @@ class HintBuilderTest {
 
     /** So many keys that tables lie outside the heap, and grow there where they were expected to be small. */
     @Test
-    void howManyRecordsWereExpectedChangesNothing() throws IOException, BadHintException {
+    void expectedRecordCountDoesNotAffectTheHint() throws IOException, BadHintException {
         int keys = 50_000;
         LogFile file = new LogFile(1, 1);
         for (int i = 1; i <= keys + keys / 2; i++) {
@@ -149,7 +149,7 @@ class HintBuilderTest {
 
     /** Nobody knows how many of the records are of one key, and an estimate may be wrong in both directions. */
     @Test
-    void memoryOfABuildIsBoundedWhateverWasExpected() throws IOException, BadHintException {
+    void memoryIsBoundedForAnyExpectedCount() throws IOException, BadHintException {
         int keys = 100_000;
         LogFile file = new LogFile(1, 1);
         for (int i = 1; i <= keys; i++) {
@@ -169,7 +169,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void onePassIsEnoughWhereEachRecordHasAKeyOfItsOwn() throws IOException, BadHintException {
+    void onePassSufficesForUniqueKeys() throws IOException, BadHintException {
         LogFile file = new LogFile(1, 0).put(9, "a", "new").put(3, "b", "old").tombstone(5, "c");
         file.saveTo(directory);
         new HintBuilder(directory, HASH).build(file.sealed());
@@ -183,7 +183,7 @@ class HintBuilderTest {
      * What is noted is nobody's estimate: it is taken if it is all there is, and then the segment is not even opened.
      */
     @Test
-    void whatWasNotedMakesTheSameHintWithoutTheSegment() throws IOException, BadHintException {
+    void bufferedEntriesYieldSameHintWithoutAScan() throws IOException, BadHintException {
         Random random = new Random(9);
         for (int round = 1; round <= 20; round++) {
             LogFile file = new LogFile(round, 1);
@@ -218,7 +218,7 @@ class HintBuilderTest {
      * The log's notes say which records are superseded. Where they had to be given up, nothing that they say counts.
      */
     @Test
-    void notesOfTheLogThatWereGivenUpSayNothingOfWhatIsSuperseded() throws IOException {
+    void discardedBufferDoesNotAffectSupersededRecords() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         int third = file.end();
         file.put(3, "a", "3");
@@ -244,7 +244,7 @@ class HintBuilderTest {
      * deleted.
      */
     @Test
-    void keysThatTheKeydirMayHaveForgottenAreLookedForAmongTheNotes() throws IOException, BadHintException {
+    void keysPossiblyRemovedFromKeydirAreDeduplicated() throws IOException, BadHintException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int second = file.end();
         file.put(2, "a", "2");
@@ -262,7 +262,7 @@ class HintBuilderTest {
 
     /** Nor do notes for which there was no memory: of what is superseded this time. */
     @Test
-    void whatIsSupersededTakesNoMoreMemoryThanThereIs() {
+    void bufferIsDiscardedIfSupersedeCannotAllocate() {
         HintBuffer notes = new HintBuffer(directory);
         note(notes, 1, 1, 64, 24, "a");
         directory.failAt(1, Fault.EIO);
@@ -277,10 +277,10 @@ class HintBuilderTest {
     }
 
     @Test
-    void notesThatTookTooMuchMemoryAreGivenUp() {
+    void bufferIsDiscardedAboveItsMemoryLimit() {
         HintBuffer notes = new HintBuffer(directory);
         String key = "k".repeat(60_000);
-        int fit = 2 * HintBuffer.MOST / (128 << 10); // two of them in each piece
+        int fit = 2 * HintBuffer.MAX_BYTES / (128 << 10); // two of them in each piece
         for (int i = 1; i <= fit; i++) {
             note(notes, 1, i, 64, 60_020, key);
         }
@@ -296,7 +296,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void notesForWhichThereIsNoMemoryAreGivenUp() {
+    void bufferIsDiscardedIfAllocationFails() {
         HintBuffer notes = new HintBuffer(directory);
         directory.failAt(1, Fault.EIO);
         note(notes, 1, 1, 64, 24, "a");
@@ -309,14 +309,14 @@ class HintBuilderTest {
 
     /** It would stop the store, for the record was appended already. */
     @Test
-    void notesForWhichThereIsNoMemoryAtAllAreGivenUpToo() {
+    void bufferIsDiscardedOnOutOfMemoryError() {
         GateDirectory full = new GateDirectory(directory);
         HintBuffer notes = new HintBuffer(full);
         String key = "k".repeat(60_000);
         note(notes, 1, 1, 64, 60_020, key);
         note(notes, 1, 2, 64, 60_020, key);
         full.rule((act, name, position, length) -> {
-            if (act == GateDirectory.Act.ALLOCATE) {
+            if (act == GateDirectory.FileOp.ALLOCATE) {
                 throw new OutOfMemoryError("for this test");
             }
         });
@@ -332,7 +332,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void segmentThatDoesNotVerifyGetsNoHint() {
+    void corruptSegmentGetsNoHint() {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         ListedSegment sealed = file.sealed();
         file.damage(file.end() - 1).saveTo(directory);
@@ -345,7 +345,7 @@ class HintBuilderTest {
 
     /** Each of its records verifies, and they are not those that were sealed. */
     @Test
-    void segmentOfOtherRecordsGetsNoHint() {
+    void segmentWithWrongDigestGetsNoHint() {
         ListedSegment sealed =
                 new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2").sealed();
         LogFile other = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "3").saveTo(directory);
@@ -356,7 +356,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void buildingStopsWhenItIsToldTo() throws IOException {
+    void buildCanBeCancelled() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2").saveTo(directory);
         int stopped = 0;
         boolean made;
@@ -372,7 +372,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void buildingThatFailsLeavesNothingBehind() throws IOException {
+    void failedBuildLeavesNothingBehind() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").saveTo(directory);
         HintBuilder builder = new HintBuilder(directory, HASH);
         long failures;

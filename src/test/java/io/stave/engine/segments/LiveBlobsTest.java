@@ -11,7 +11,7 @@ class LiveBlobsTest {
 
     /** Otherwise each later write would look for a blob that it might replace. */
     @Test
-    void noBlobIsLeftIfItsKeyIsDeletedWhileAMergeMovesIt() {
+    void blobIsFreedIfKeyIsDeletedDuringAMerge() {
         LiveBlobs blobs = new LiveBlobs();
         Location original = new Location();
         original.segment = 1;

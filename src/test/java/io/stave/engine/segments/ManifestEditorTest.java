@@ -29,26 +29,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * The MANIFEST of the open store: what it says is durable before it counts, and what it reserves is never used twice
- * (I3).
+ * Tests edits of an open store's MANIFEST: each is durable before it takes effect, and reserved numbers are never
+ * reused (I3).
  */
 @ExtendWith(QuietLog.class)
 class ManifestEditorTest {
 
-    private static final ChangeRetention NOBODY_FOLLOWS =
+    private static final ChangeRetention NO_RETENTION =
             new ChangeRetention(null, ExpiryClock.of(InstantSource.system()), null, 0);
 
     private final SimulatedDirectory directory = new SimulatedDirectory();
     private final BackgroundErrorHandler health = new BackgroundErrorHandler();
     private Manifest installed = Manifest.first(LogFile.STORE, new StoreSecret(1, 2));
     private ManifestEditor manifestEditor =
-            new ManifestEditor(directory, health, installed, 1, () -> false, NOBODY_FOLLOWS);
+            new ManifestEditor(directory, health, installed, 1, () -> false, NO_RETENTION);
 
     @BeforeEach
     void install() throws IOException {
         installed = new Manifest(LogFile.STORE, new StoreSecret(1, 2), 1, 1000, 2, List.of(), List.of());
         ManifestFile.install(directory, installed);
-        manifestEditor = new ManifestEditor(directory, health, installed, 1, () -> false, NOBODY_FOLLOWS);
+        manifestEditor = new ManifestEditor(directory, health, installed, 1, () -> false, NO_RETENTION);
     }
 
     private Manifest onDisk() throws IOException {
@@ -56,7 +56,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void segmentIdIsReservedOnDiskBeforeItIsGivenOut() throws IOException {
+    void segmentIdIsReservedOnDiskBeforeUse() throws IOException {
         for (long id = 1; id < 200; id++) {
             assertEquals(id, manifestEditor.newFileId());
             assertTrue(onDisk().segmentIdCeiling() >= id);
@@ -79,14 +79,14 @@ class ManifestEditorTest {
     }
 
     @Test
-    void sequencesAreReservedOnDiskBeforeTheyCount() throws IOException {
+    void sequencesAreReservedOnDiskBeforeUse() throws IOException {
         manifestEditor.raiseSequenceCeiling(1000);
         assertTrue(manifestEditor.sequenceCeiling() >= 1000 + ManifestEditor.SEQUENCE_BLOCK);
         assertEquals(manifestEditor.sequenceCeiling(), onDisk().sequenceCeiling());
     }
 
     @Test
-    void theCeilingStaysAMarginAheadOfWhatIsIssued() throws IOException {
+    void ceilingStaysAMarginAheadOfIssuedSequences() throws IOException {
         manifestEditor.raiseSequenceCeiling(1000);
         long ceiling = manifestEditor.sequenceCeiling();
         int before = directory.operations();
@@ -98,7 +98,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void aFullDiskMattersWhenHalfTheMarginIsUsedUp() {
+    void fullDiskFailsOnlyAfterHalfTheMarginIsUsed() {
         manifestEditor.raiseSequenceCeiling(1000);
         long ceiling = manifestEditor.sequenceCeiling();
         directory.failFrom(1, Fault.ENOSPC);
@@ -113,7 +113,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void changesAreDurableWhenTheyReturn() throws IOException {
+    void editsAreDurableOnReturn() throws IOException {
         manifestEditor.addActive(1, 10);
         assertEquals(List.of(ListedSegment.active(LogFile.STORE, 1, 10)), onDisk().segments());
         ListedSegment sealed = ListedSegment.sealed(LogFile.STORE, 1, 500, 42, 10, 20);
@@ -130,7 +130,7 @@ class ManifestEditorTest {
 
     /** Else whoever reads beside would miss what has superseded a record that a merge left out. */
     @Test
-    void mergeSaysHowFarUnsealedSegmentsAreForced() throws IOException {
+    void mergeRecordsSyncedLengthOfUnsealedSegments() throws IOException {
         while (manifestEditor.newFileId() < 4) {
             // an id is listed after it was given out
         }
@@ -152,7 +152,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void cleanCloseGivesBackWhatWasNotUsed() throws IOException {
+    void cleanCloseReleasesUnusedReservations() throws IOException {
         manifestEditor.raiseSequenceCeiling(1000);
         manifestEditor.newFileId();
         manifestEditor.closeCleanly(77);
@@ -161,7 +161,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void changeThatFindsNoRoomDidNotHappenAndTheStoreGoesOn() throws IOException {
+    void editOnFullDiskHasNoEffectAndStoreContinues() throws IOException {
         directory.failAt(1, Fault.ENOSPC.on(Fault.Call.WRITE));
         assertThrows(StoreFullException.class, () -> manifestEditor.addActive(1, 10));
         assertFalse(health.failed());
@@ -172,7 +172,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void changeThatFailsForCertainDidNotHappenAndTheStoreGoesOn() {
+    void definiteFailureHasNoEffectAndStoreContinues() {
         directory.failAt(1, Fault.EIO.on(Fault.Call.CREATE));
         assertThrows(StoreIOException.class, () -> manifestEditor.addActive(1, 10));
         assertFalse(health.failed());
@@ -193,14 +193,14 @@ class ManifestEditorTest {
      * take back what it says.
      */
     @Test
-    void noMemoryBehindTheRenameStopsTheStoreAndNothingIsInstalledAfterwards() throws IOException {
+    void outOfMemoryAfterRenameStopsStoreAndLaterEdits() throws IOException {
         GateDirectory gate = new GateDirectory(directory);
         GateDirectory.Rule noMemory = gate.rule((act, name, position, length) -> {
-            if (act == GateDirectory.Act.FORCE_NAMES) {
+            if (act == GateDirectory.FileOp.FORCE_NAMES) {
                 throw new OutOfMemoryError("behind the rename");
             }
         });
-        ManifestEditor stopped = new ManifestEditor(gate, health, installed, 1, () -> false, NOBODY_FOLLOWS);
+        ManifestEditor stopped = new ManifestEditor(gate, health, installed, 1, () -> false, NO_RETENTION);
         Throwable thrown = thrown(() -> stopped.addActive(1, 10));
         assertTrue(thrown instanceof StoreFailedException, () -> "" + thrown);
         assertTrue(thrown.getCause() instanceof OutOfMemoryError, () -> "" + thrown);
@@ -216,14 +216,14 @@ class ManifestEditorTest {
 
     /** Nobody knows then which MANIFEST a crash leaves, and no file that either of them lists may go. */
     @Test
-    void changeThatMayHaveHappenedStopsTheStore() {
+    void editWithUncertainOutcomeStopsTheStore() {
         for (Fault fault : List.of(
                 Fault.EIO.on(Fault.Call.FORCE),
                 Fault.EIO.on(Fault.Call.RENAME),
                 Fault.EIO_LATE.on(Fault.Call.RENAME),
                 Fault.EIO.on(Fault.Call.FORCE_NAMES))) {
             BackgroundErrorHandler fresh = new BackgroundErrorHandler();
-            ManifestEditor stopped = new ManifestEditor(directory, fresh, installed, 1, () -> false, NOBODY_FOLLOWS);
+            ManifestEditor stopped = new ManifestEditor(directory, fresh, installed, 1, () -> false, NO_RETENTION);
             directory.failAt(1, fault);
             assertThrows(StoreFailedException.class, () -> stopped.addActive(1, 10), fault::toString);
             assertTrue(fresh.failed(), fault::toString);

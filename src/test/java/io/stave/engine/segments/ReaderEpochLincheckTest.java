@@ -1,6 +1,6 @@
 package io.stave.engine.segments;
 
-import io.stave.Stress;
+import io.stave.TimedStress;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 import org.jetbrains.lincheck.datastructures.Operation;
@@ -8,16 +8,19 @@ import org.jetbrains.lincheck.datastructures.StressOptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** No interleaving of readers, one who retires and one who reclaims frees what a reader holds. */
+/**
+ * Checks that no interleaving of readers, a retiring thread and a reclaiming thread frees a resource that a reader
+ * holds.
+ */
 @Tag("long")
 public class ReaderEpochLincheckTest {
 
-    private static final class Thing {
+    private static final class Resource {
         volatile boolean freed;
     }
 
     private final ReaderEpoch epoch = new ReaderEpoch();
-    private final AtomicReference<Thing> current = new AtomicReference<>(new Thing());
+    private final AtomicReference<Resource> current = new AtomicReference<>(new Resource());
 
     /** Whether what a reader holds is still there at the end of its read. */
     @Operation
@@ -32,7 +35,7 @@ public class ReaderEpochLincheckTest {
 
     @Operation
     public void replace() {
-        Thing before = current.getAndSet(new Thing());
+        Resource before = current.getAndSet(new Resource());
         epoch.retire(() -> before.freed = true);
     }
 
@@ -57,7 +60,7 @@ public class ReaderEpochLincheckTest {
     }
 
     @Test
-    void nothingIsFreedUnderAReaderInAnyInterleaving() {
+    void noUseAfterFreeInAnyInterleaving() {
         new ModelCheckingOptions()
                 .threads(3)
                 .actorsPerThread(2)
@@ -71,8 +74,8 @@ public class ReaderEpochLincheckTest {
 
     /** The model checker assumes sequential consistency, the processor does not. */
     @Test
-    void nothingIsFreedUnderAReaderUnderStress() {
-        Stress.check(
+    void noUseAfterFreeUnderStress() {
+        TimedStress.check(
                 new StressOptions().threads(3).actorsPerThread(5).iterations(4).sequentialSpecification(Model.class),
                 300,
                 ReaderEpochLincheckTest.class);

@@ -29,7 +29,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void freesWhenNobodyIsInside() {
+    void freesWhenNoReaderIsActive() {
         epoch.retire(freed::incrementAndGet);
         assertEquals(0, reclaimAll());
         assertEquals(1, freed.get());
@@ -38,7 +38,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void freesNothingWhileAReaderThatCameBeforeIsInside() {
+    void freesNothingWhileAnEarlierReaderIsActive() {
         int slot = epoch.enter();
         epoch.retire(freed::incrementAndGet);
         assertEquals(1, reclaimAll());
@@ -49,7 +49,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void oneThatThrowsKeepsNoOtherFromBeingFreed() {
+    void failingActionDoesNotBlockOtherFrees() {
         IllegalStateException failure = new IllegalStateException("not freed");
         epoch.retire(() -> {
             throw failure;
@@ -61,7 +61,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void readersThatComeAfterwardsDoNotHoldItUp() {
+    void laterReadersDoNotDelayReclamation() {
         epoch.retire(freed::incrementAndGet);
         for (int i = 0; i < 5 && freed.get() == 0; i++) {
             // There is always one inside, each time another.
@@ -76,7 +76,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void whatIsRetiredWhileAnOldReaderIsInsideWaitsForIt() {
+    void oldReaderDelaysAllLaterRetirements() {
         int old = epoch.enter();
         for (int i = 0; i < 10; i++) {
             epoch.retire(freed::incrementAndGet);
@@ -112,13 +112,13 @@ class ReaderEpochTest {
     }
 
     /** A thing that says whether it was freed: what a reader holds never is. */
-    private static final class Thing {
+    private static final class Resource {
         volatile boolean freed;
     }
 
     @Test
-    void nothingIsFreedUnderAReaderAndEverythingInTheEnd() throws Exception {
-        AtomicReference<Thing> current = new AtomicReference<>(new Thing());
+    void noUseAfterFreeAndNoLeakUnderConcurrency() throws Exception {
+        AtomicReference<Resource> current = new AtomicReference<>(new Resource());
         AtomicBoolean stop = new AtomicBoolean();
         AtomicInteger retired = new AtomicInteger();
         List<Background<Boolean>> readers = new ArrayList<>();
@@ -127,7 +127,7 @@ class ReaderEpochTest {
             readers.add(Background.start(() -> {
                 while (!stop.get()) {
                     int slot = epoch.enter();
-                    Thing thing = current.get();
+                    Resource thing = current.get();
                     for (int i = 0; i <= 20 * pauses; i++) {
                         assertFalse(thing.freed);
                         Thread.onSpinWait();
@@ -146,7 +146,7 @@ class ReaderEpochTest {
             }
         });
         for (int i = 0; i < 30_000 && readers.stream().noneMatch(Background::done); i++) {
-            Thing before = current.getAndSet(new Thing());
+            Resource before = current.getAndSet(new Resource());
             retired.incrementAndGet();
             epoch.retire(() -> {
                 before.freed = true;
@@ -164,7 +164,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void aReclaimerWaitsForTheReadersInsideWhenItIsClosed() throws Exception {
+    void reclaimerCloseWaitsForActiveReaders() throws Exception {
         for (boolean inline : new boolean[] {true, false}) {
             Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), inline);
             reclaimer.retire(freed::incrementAndGet);
@@ -179,7 +179,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void aReclaimerFreesInTheBackgroundAsSoonAsTheReadersHaveLeft() {
+    void reclaimerFreesInBackgroundOnceReadersLeave() {
         Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), false);
         for (int i = 1; i <= 50; i++) {
             int slot = epoch.enter();

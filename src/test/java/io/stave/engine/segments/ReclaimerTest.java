@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What readers may hold is freed when they have left, and never before (I9). */
+/** Tests that resources are freed after the readers that may hold them have left, and never before (I9). */
 class ReclaimerTest {
 
     private final ReaderEpoch epoch = new ReaderEpoch();
@@ -22,14 +22,14 @@ class ReclaimerTest {
     }
 
     @Test
-    void whatNobodyHoldsIsFreedAtOnce() {
+    void unreferencedResourceIsFreedImmediately() {
         AtomicInteger freed = new AtomicInteger();
         reclaimer(true).retire(freed::incrementAndGet);
         assertEquals(1, freed.get());
     }
 
     @Test
-    void whatAReaderMayHoldIsFreedWhenItHasLeft() {
+    void resourceIsFreedAfterItsReaderLeaves() {
         AtomicInteger freed = new AtomicInteger();
         Reclaimer reclaimer = reclaimer(false);
         int slot = epoch.enter();
@@ -49,7 +49,7 @@ class ReclaimerTest {
     /** A merge waits here, and whoever closes the store waits for the merge. */
     @Test
     @ExtendWith(QuietLog.class)
-    void whoWaitsIsNotForgottenWhenFreeingFails() throws Exception {
+    void waiterIsWokenEvenIfFreeingFails() throws Exception {
         Reclaimer reclaimer = reclaimer(false);
         for (int i = 0; i < 100; i++) {
             int slot = epoch.enter();
@@ -65,7 +65,7 @@ class ReclaimerTest {
 
     /** What is freed after it has closed, the mappings of all segments, was never retired one by one. */
     @Test
-    void closeWaitsForReadersThatAreInsideEvenIfNothingWasRetired() throws InterruptedException {
+    void closeWaitsForReadersEvenIfNothingWasRetired() throws InterruptedException {
         Reclaimer reclaimer = reclaimer(false);
         int slot = epoch.enter();
         CountDownLatch closed = new CountDownLatch(1);
@@ -86,7 +86,7 @@ class ReclaimerTest {
 
     /** An error of the platform may strike a thread between its read and its leave. */
     @Test
-    void closeGivesUpOnAReaderThatNeverLeavesAndFreesNothingThatItMayHold() {
+    void closeTimesOutOnStuckReaderWithoutFreeing() {
         Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), false, 1_000_000);
         AtomicInteger freed = new AtomicInteger();
         int unused = epoch.enter();

@@ -34,13 +34,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One process has the store, and whoever else wants it is told who that is. */
+/** Tests that only one process holds a store, and that other openers learn which one. */
 class StoreLockTest {
 
     private final SimulatedDirectory directory = new SimulatedDirectory();
 
     @Test
-    void secondOpenerIsToldWhoHoldsTheStoreSinceWhenAndWhatToDo(@TempDir Path path) {
+    void lockErrorGivesHolderStartTimeAndAdvice(@TempDir Path path) {
         Instant before = Instant.now();
         try (Stave store = Stave.open(path)) {
             StoreLockedException e = assertThrows(StoreLockedException.class, () -> Stave.open(path));
@@ -58,7 +58,7 @@ class StoreLockTest {
     }
 
     @Test
-    void lockIsFreeAgainAfterCloseAndAfterAFailedOpen() throws IOException {
+    void lockIsReleasedAfterCloseAndFailedOpen() throws IOException {
         StoreLock.acquire(directory).close();
         assertFalse(directory.exists("OWNER"));
         directory.failAt(1, Fault.EIO.on(Fault.Call.CREATE));
@@ -87,7 +87,7 @@ class StoreLockTest {
     }
 
     @Test
-    void refusedOpenerLeavesTheOwnersNameInPlace() throws IOException {
+    void rejectedOpenerDoesNotChangeTheOwnerFile() throws IOException {
         try (StoreLock lock = StoreLock.acquire(directory)) {
             byte[] owner = directory.content("OWNER");
             assertThrows(StoreLockedException.class, () -> StoreLock.acquire(directory));
@@ -99,7 +99,7 @@ class StoreLockTest {
     }
 
     @Test
-    void ownerThatCannotBeReadIsUnknownAndNoObstacle() throws IOException {
+    void malformedOwnerFileMeansUnknownHolder() throws IOException {
         try (StoreLock lock = StoreLock.acquire(directory)) {
             for (String text :
                     List.of("", "nonsense", "pid=many\nhost\nsince=tomorrow", "=\n=\n", "pid=12\0\nsince=")) {
@@ -115,7 +115,7 @@ class StoreLockTest {
     }
 
     @Test
-    void ownerOfADeadProcessDoesNotStandInTheWay() throws IOException {
+    void ownerFileOfDeadProcessDoesNotBlockOpen() throws IOException {
         directory.damage(
                 "OWNER", "pid=1\nhost=elsewhere\nsince=2001-01-01T00:00:00Z\n".getBytes(StandardCharsets.UTF_8));
         try (StoreLock lock = StoreLock.acquire(directory)) {
@@ -126,7 +126,7 @@ class StoreLockTest {
 
     /** Then LOCK was deleted, or closed by other code in that process. */
     @Test
-    void storeOfALivingProcessIsRefusedThoughItsLockIsFree(@TempDir Path path) throws Exception {
+    void liveOwnerProcessBlocksOpenEvenIfLockIsFree(@TempDir Path path) throws Exception {
         Process writer = new ProcessBuilder("cat").start();
         try (StoreDirectory real = RealDirectory.open(path)) {
             String owner = "pid=" + writer.pid() + "\nhost=h\nsince=2001-01-01T00:00:00Z\nstarted="
@@ -153,7 +153,7 @@ class StoreLockTest {
 
     /** On a busy machine that takes him a while, and meanwhile a reader must not show less than recovery finds. */
     @Test
-    void readerWaitsForASuccessorWhoHasNotWrittenOwnerYet() throws IOException {
+    void readerWaitsUntilNewWriterHasWrittenOwnerFile() throws IOException {
         Manifest manifest = Manifest.first(new StoreId(1, 2), new StoreSecret(3, 4));
         ManifestFile.install(directory, manifest);
         try (StoreLock successor = StoreLock.acquire(directory)) {
@@ -175,7 +175,7 @@ class StoreLockTest {
 
     /** A container may have nobody who asks for the exit codes of killed processes. */
     @Test
-    void processThatHasEndedAndIsStillListedHasNoStart() throws Exception {
+    void zombieProcessHasNoStartTime() throws Exception {
         assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "there is no /proc");
         Process parent = new ProcessBuilder("sh", "-c", "exec 3<&0; read line <&3 & echo $!; exec sleep 60").start();
         try {
@@ -199,7 +199,7 @@ class StoreLockTest {
     }
 
     @Test
-    void fullDiskKeepsNobodyFromTakingTheLock() throws IOException {
+    void lockCanBeAcquiredOnAFullDisk() throws IOException {
         directory.damage("LOCK", new byte[0]);
         directory.failFrom(1, Fault.ENOSPC.on(Fault.Call.CREATE, Fault.Call.WRITE));
         try (StoreLock lock = StoreLock.acquire(directory)) {

@@ -9,8 +9,8 @@ import io.stave.Entry;
 import io.stave.Options;
 import io.stave.Snapshot;
 import io.stave.Stave;
-import io.stave.engine.model.Held;
 import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.QuietLog;
 import java.nio.file.Files;
@@ -31,15 +31,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Snapshots walked over while writers and merges run, compared afterwards with what the writers say they did up to its
- * version.
- */
+/** Scans snapshots during concurrent writes and merges, then compares each with the writers' logs up to its version. */
 @ExtendWith(QuietLog.class)
 class SnapshotConcurrencyTest {
 
     private static final int WRITERS = 3;
-    private static final int KEYS_OF_A_WRITER = 60;
+    private static final int KEYS_PER_WRITER = 60;
     private static final int WRITES = 2_000;
     private static final int WALKS = 10;
 
@@ -50,14 +47,14 @@ class SnapshotConcurrencyTest {
     private final ConcurrentLinkedQueue<Seen> seen = new ConcurrentLinkedQueue<>();
 
     /** What a walk showed. */
-    private record Seen(long version, TreeMap<String, Held> entries, TreeSet<String> keys) {}
+    private record Seen(long version, TreeMap<String, ModelValue> entries, TreeSet<String> keys) {}
 
     /** A write that was applied; the value is null for a delete. */
-    private record Done(long version, byte @Nullable [] value) {}
+    private record AppliedWrite(long version, byte @Nullable [] value) {}
 
     /** Writes keys that nobody else writes, in every way there is, and remembers what it did. */
     private final class Writer {
-        final Map<String, List<Done>> history = new HashMap<>();
+        final Map<String, List<AppliedWrite>> history = new HashMap<>();
         private final int number;
         private final Random random;
         private int written;
@@ -69,10 +66,10 @@ class SnapshotConcurrencyTest {
 
         void run(Stave store) {
             for (int i = 0; i < WRITES || seen.size() < WALKS; i++) {
-                String name = "w" + number + " " + random.nextInt(KEYS_OF_A_WRITER);
+                String name = "w" + number + " " + random.nextInt(KEYS_PER_WRITER);
                 byte[] key = name.getBytes(UTF_8);
                 byte[] value = Keys.value(WRITERS * ++written + number, 8 + random.nextInt(300));
-                List<Done> past = history.computeIfAbsent(name, k -> new ArrayList<>());
+                List<AppliedWrite> past = history.computeIfAbsent(name, k -> new ArrayList<>());
                 switch (random.nextInt(5)) {
                     case 0 -> done(past, store.delete(key), null);
                     case 1 -> done(past, store.compareAndSet(key, last(past), value), value);
@@ -88,26 +85,26 @@ class SnapshotConcurrencyTest {
             }
         }
 
-        private long last(List<Done> past) {
-            Done last = past.isEmpty() ? null : past.get(past.size() - 1);
+        private long last(List<AppliedWrite> past) {
+            AppliedWrite last = past.isEmpty() ? null : past.get(past.size() - 1);
             return last == null || last.value == null ? 0 : last.version;
         }
 
-        private void done(List<Done> past, long version, byte @Nullable [] value) {
+        private void done(List<AppliedWrite> past, long version, byte @Nullable [] value) {
             if (version != Stave.NO_VERSION) {
-                past.add(new Done(version, value));
+                past.add(new AppliedWrite(version, value));
                 acknowledged.accumulateAndGet(version, Math::max);
             }
         }
 
-        void addUpTo(long version, Map<String, Held> entries) {
+        void addUpTo(long version, Map<String, ModelValue> entries) {
             history.forEach((name, past) -> {
-                Done newest = null;
-                for (Done done : past) {
+                AppliedWrite newest = null;
+                for (AppliedWrite done : past) {
                     newest = done.version <= version ? done : newest;
                 }
                 if (newest != null && newest.value != null) {
-                    entries.put(name, new Held(newest.version, newest.value));
+                    entries.put(name, new ModelValue(newest.version, newest.value));
                 }
             });
         }
@@ -119,11 +116,11 @@ class SnapshotConcurrencyTest {
         try (Snapshot snapshot = store.snapshot()) {
             assertTrue(snapshot.version() >= before, "sees what was acknowledged before");
             for (int walk = 0; walk < 2; walk++) {
-                TreeMap<String, Held> entries = new TreeMap<>();
+                TreeMap<String, ModelValue> entries = new TreeMap<>();
                 Snapshot.Cursor<Entry> cursor = snapshot.entries();
                 while (cursor.hasNext()) {
                     Entry entry = cursor.next();
-                    Held held = new Held(entry.version(), entry.value());
+                    ModelValue held = new ModelValue(entry.version(), entry.value());
                     assertEquals(null, entries.put(new String(entry.key(), UTF_8), held), "shown once");
                     if (random.nextInt(20) == 0) {
                         Snapshot.Position here = cursor.position();
@@ -142,7 +139,7 @@ class SnapshotConcurrencyTest {
     }
 
     @Test
-    void snapshotsShowTheirMomentWhileWritersAndMergesRun() throws Exception {
+    void snapshotsAreStableDuringWritesAndMerges() throws Exception {
         Options options = Options.defaults().segmentLength(16 * 1024).durability(Durability.OS);
         List<Writer> writers =
                 Stream.iterate(0, i -> i + 1).limit(WRITERS).map(Writer::new).toList();
@@ -173,7 +170,7 @@ class SnapshotConcurrencyTest {
             store.merge();
         }
         for (Seen one : seen) {
-            TreeMap<String, Held> expected = new TreeMap<>();
+            TreeMap<String, ModelValue> expected = new TreeMap<>();
             writers.forEach(writer -> writer.addUpTo(one.version, expected));
             assertEquals(expected, one.entries, "version " + one.version);
             assertEquals(expected.keySet(), one.keys, "version " + one.version);

@@ -19,7 +19,7 @@ import io.stave.StoreIOException;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -30,12 +30,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A walk that meets damage says where, hides nothing, and goes on behind it when told to. */
+/**
+ * Tests that a snapshot scan reports the location of corruption, skips nothing silently, and can continue past it on
+ * request.
+ */
 @ExtendWith(QuietLog.class)
 class SnapshotDamageTest {
 
     private static final int RECORD = 20 + "key 00".length() + 500;
-    private static final int IN_A_SEGMENT = 7;
+    private static final int RECORDS_PER_SEGMENT = 7;
 
     /** All but the first segment begin with one. */
     private static final int LINK = 20;
@@ -69,7 +72,7 @@ class SnapshotDamageTest {
 
     /** There may be no memory for an entry: it is shown when there is. */
     @Test
-    void whatCouldNotBeShownIsNotPassedOver() {
+    void entryIsNotSkippedAfterAFailedAttempt() {
         fill();
         try (Snapshot snapshot = store.snapshot()) {
             AtomicInteger shown = new AtomicInteger();
@@ -129,7 +132,7 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void damageIsNamedEachTimeAndCanBeSkipped() throws IOException {
+    void corruptionIsReportedUntilSkipped() throws IOException {
         fill();
         damage(segment(1), offset(3) + 100);
         try (Snapshot snapshot = store.snapshot()) {
@@ -159,7 +162,7 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void severalDamagedRecordsInARowAreSkippedOneByOne() throws IOException {
+    void consecutiveCorruptRecordsAreSkippedOneByOne() throws IOException {
         fill();
         damage(segment(2), LINK + offset(0));
         damage(segment(2), LINK + offset(1) + 5);
@@ -172,7 +175,7 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void withoutAHintTheRestOfTheSegmentIsLeftOut() throws IOException {
+    void restOfSegmentIsSkippedWithoutAHint() throws IOException {
         fill();
         damage(segment(1), offset(3));
         directory.delete("0000000000000001.hint");
@@ -180,13 +183,13 @@ class SnapshotDamageTest {
             for (Cursor<?> cursor : List.of(snapshot.keys(), snapshot.entries())) {
                 List<Long> skipped = new ArrayList<>();
                 assertEquals(keys(3, 4, 5, 6), walk(cursor, skipped));
-                assertEquals(List.of((long) (IN_A_SEGMENT - 3) * RECORD), skipped);
+                assertEquals(List.of((long) (RECORDS_PER_SEGMENT - 3) * RECORD), skipped);
             }
         }
     }
 
     @Test
-    void ofTheSegmentThatWasActiveTheRestIsLeftOut() throws IOException {
+    void restOfActiveSegmentIsSkipped() throws IOException {
         fill();
         damage(segment(3), LINK + offset(2));
         try (Snapshot snapshot = store.snapshot()) {
@@ -197,7 +200,7 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void withoutDamageThereIsNothingToSkip() {
+    void skipDamageThrowsWithoutCorruption() {
         fill();
         try (Snapshot snapshot = store.snapshot()) {
             Cursor<Entry> entries = snapshot.entries();
@@ -212,7 +215,7 @@ class SnapshotDamageTest {
      * If that is damaged nobody may guess, and only that one record is in doubt.
      */
     @Test
-    void damagedCopyIsNamedAndOnlyTheRecordInDoubtIsLeftOut() throws IOException {
+    void corruptMergeCopySkipsOnlyTheAffectedRecord() throws IOException {
         fill();
         put(1);
         try (Snapshot snapshot = store.snapshot()) {
@@ -249,14 +252,14 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void readThatFailsIsTriedAgainByTheNextCall() {
+    void failedReadIsRetriedByTheNextCall() {
         fill();
         try (Snapshot snapshot = store.snapshot()) {
             for (Cursor<?> cursor : List.of(snapshot.entries(), snapshot.keys())) {
                 List<String> shown = new ArrayList<>();
                 IOException cause = new IOException("Input/output error");
                 for (int i = 0; i < 20; i++) {
-                    GateDirectory.Rule failing = directory.fail(Act.READ, GateDirectory::segment, cause);
+                    GateDirectory.Rule failing = directory.fail(FileOp.READ, GateDirectory::segment, cause);
                     try {
                         shown.addAll(first(cursor));
                     } catch (StoreIOException e) {
@@ -277,12 +280,12 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void closeWhileAWalkReadsIsNoDamage() {
+    void closeDuringScanIsNotReportedAsCorruption() {
         fill();
         Snapshot snapshot = store.snapshot();
         Cursor<Entry> entries = snapshot.entries();
         directory.rule((act, name, position, length) -> {
-            if (act == Act.READ && GateDirectory.segment(name)) {
+            if (act == FileOp.READ && GateDirectory.segment(name)) {
                 snapshot.close();
             }
         });

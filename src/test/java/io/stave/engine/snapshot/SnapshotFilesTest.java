@@ -19,7 +19,7 @@ import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Allocations;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Rule;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -32,7 +32,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Which files a snapshot keeps, and how it reads them. */
+/** Tests which files a snapshot pins, and how it reads them. */
 class SnapshotFilesTest {
 
     private SimulatedDirectory disk = new SimulatedDirectory();
@@ -105,7 +105,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void filesOfReplacedSegmentsStayForThoseWhoSawThemAndGoWithTheLast() throws IOException {
+    void mergedSegmentsAreKeptUntilLastSnapshotCloses() throws IOException {
         fill(20, 500);
         Snapshot first = store.snapshot();
         Snapshot second = store.snapshot();
@@ -173,7 +173,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void closeOfTheStoreDeletesWhatOnlySnapshotsNeeded() throws IOException {
+    void storeCloseDeletesFilesPinnedBySnapshots() throws IOException {
         fill(20, 500);
         Snapshot snapshot = store.snapshot();
         fill(20, 400);
@@ -185,7 +185,7 @@ class SnapshotFilesTest {
 
     /** Deleting an open file frees no space: so a cursor that nobody closes must not keep it open. */
     @Test
-    void closeClosesTheFilesOfItsCursors() {
+    void snapshotCloseClosesCursorFiles() {
         fill(20, 500);
         List<String> before = disk.leaks();
         Snapshot snapshot = store.snapshot();
@@ -198,7 +198,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void entriesAreReadFromFrontToBackOnceAndNotThroughMappings() {
+    void entriesAreReadSequentiallyOnceWithoutMappings() {
         reopen(4 << 20);
         fill(200, 64 * 1024);
         fill(50, 32 * 1024); // superseded records are judged without a look at the newer ones
@@ -207,8 +207,8 @@ class SnapshotFilesTest {
         Snapshot snapshot = store.snapshot();
         Rule rule = directory.rule((act, name, position, length) -> {
             if (GateDirectory.segment(name)) {
-                assertEquals(Act.READ, act == Act.OPEN ? Act.READ : act, name);
-                if (act == Act.READ) {
+                assertEquals(FileOp.READ, act == FileOp.OPEN ? FileOp.READ : act, name);
+                if (act == FileOp.READ) {
                     if (!reached.containsKey(name)) {
                         order.add(name);
                     }
@@ -226,7 +226,7 @@ class SnapshotFilesTest {
 
     /** Also of a segment that was sealed, and of one that was replaced, after the moment. */
     @Test
-    void keysReadTheHintWhereThereIsOne() {
+    void keyScanUsesHintsIfAvailable() {
         fill(20, 500);
         Snapshot snapshot = store.snapshot();
         String active = store.stats()
@@ -245,7 +245,7 @@ class SnapshotFilesTest {
     private Set<String> segmentsReadByKeys(Snapshot snapshot) {
         Set<String> read = new TreeSet<>();
         Rule rule = directory.rule((act, name, position, length) -> {
-            if (act == Act.READ && GateDirectory.segment(name)) {
+            if (act == FileOp.READ && GateDirectory.segment(name)) {
                 read.add(name);
             }
         });
@@ -255,7 +255,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void keysAreReadFromTheSegmentFromWhereItsHintIsDamaged() throws IOException {
+    void keyScanFallsBackToSegmentAtCorruptHintBlock() throws IOException {
         reopen(1 << 20);
         fill(40_000, 10);
         String hint = files().stream()
@@ -279,13 +279,14 @@ class SnapshotFilesTest {
 
     /** The window of a cursor that was closed serves the next one: a client that pages costs one window. */
     @Test
-    void pagesShareOneWindow() {
+    void pagedScansShareOneReadWindow() {
         reopen(1 << 20);
         fill(400, 1000);
         try (Snapshot snapshot = store.snapshot()) {
             assertEquals(400, pages(snapshot, 400));
             AtomicLong read = new AtomicLong(); // the simulated disk allocates as much as it returns
-            directory.rule((act, name, position, length) -> read.addAndGet(act == GateDirectory.Act.READ ? length : 0));
+            directory.rule(
+                    (act, name, position, length) -> read.addAndGet(act == GateDirectory.FileOp.READ ? length : 0));
             long before = Allocations.ofThisThread();
             assertEquals(400, pages(snapshot, 1));
             long allocated = Allocations.ofThisThread() - before - read.get();

@@ -15,7 +15,7 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.model.Keys;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.Silence;
 import java.time.Instant;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Snapshots opened and used at moments of a merge that last no longer than a few instructions, or a file. */
+/** Tests snapshots that are opened and used within narrow race windows of a merge. */
 class SnapshotInMergeTest {
 
     private static final int KEYS = 30;
@@ -46,7 +46,7 @@ class SnapshotInMergeTest {
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     @AfterEach
@@ -101,7 +101,7 @@ class SnapshotInMergeTest {
      * others still in the inputs, which are what a snapshot captures.
      */
     @Test
-    void snapshotOpenedWhileKeysMoveSeesEachOnce() throws Exception {
+    void snapshotOpenedDuringRepointingSeesEachKeyOnce() throws Exception {
         for (int round = 0; round < 2; round++) {
             for (int i = 0; i < KEYS; i++) {
                 put(i, 400);
@@ -112,13 +112,13 @@ class SnapshotInMergeTest {
         snapshot();
         List<String> outputs = new CopyOnWriteArrayList<>();
         GateDirectory.Rule created = directory.rule((act, name, position, length) -> {
-            if (act == Act.CREATE && GateDirectory.segment(name)) {
+            if (act == FileOp.CREATE && GateDirectory.segment(name)) {
                 outputs.add(name);
             }
         });
         // To be swung, it is looked up in its hint, which nobody has asked for anything before.
         Gate gate = directory.hold(
-                Act.OPEN, name -> name.endsWith(".hint") && outputs.indexOf(name.replace(".hint", ".seg")) == 1);
+                FileOp.OPEN, name -> name.endsWith(".hint") && outputs.indexOf(name.replace(".hint", ".seg")) == 1);
         Background<MergeReport> merge = Background.run(store::merge);
         gate.awaitArrivals(1);
         directory.remove(created);
@@ -152,7 +152,7 @@ class SnapshotInMergeTest {
      * which is asked in between, has a merge run to its end, or to where it is held up.
      */
     @Test
-    void segmentReplacedInTheInstantOfTheOpeningIsKept() throws Exception {
+    void segmentReplacedDuringSnapshotOpenIsPinned() throws Exception {
         SimulatedDirectory other = new SimulatedDirectory();
         AtomicReference<Runnable> meanwhile = new AtomicReference<>(() -> {});
         InstantSource clock = () -> {
@@ -189,11 +189,11 @@ class SnapshotInMergeTest {
 
     /** Opening waits neither for a merge that copies nor for one that swings. */
     @Test
-    void openingWaitsForNoMerge() throws Exception {
+    void snapshotOpenDoesNotWaitForAMerge() throws Exception {
         for (int i = 0; i < KEYS; i++) {
             put(i % 10, 400);
         }
-        Gate copying = directory.hold(Act.FORCE_NAMES, name -> true);
+        Gate copying = directory.hold(FileOp.FORCE_NAMES, name -> true);
         Background<MergeReport> merge = Background.run(store::merge);
         copying.awaitArrivals(1);
         snapshot();

@@ -23,7 +23,7 @@ import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.util.List;
@@ -38,7 +38,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What becomes of a snapshot that takes too much, or that nobody closes. */
+/** Tests snapshots that exceed their memory limit or are never closed. */
 @ExtendWith(QuietLog.class)
 class SnapshotLimitsTest {
 
@@ -86,9 +86,9 @@ class SnapshotLimitsTest {
         AtomicInteger tables = new AtomicInteger();
         directory.rule((act, name, position, length) -> {
             boolean table = name.isEmpty() && length != 128 << 10;
-            if (table && act == Act.ALLOCATE) {
+            if (table && act == FileOp.ALLOCATE) {
                 tables.incrementAndGet();
-            } else if (table && act == Act.RELEASE) {
+            } else if (table && act == FileOp.RELEASE) {
                 tables.decrementAndGet();
             }
         });
@@ -100,7 +100,7 @@ class SnapshotLimitsTest {
     }
 
     @Test
-    void undoGrowsWithWhatIsOverwrittenAndWithNothingElse() {
+    void undoLogGrowsOnlyWithOverwrites() {
         put(0, 20_000, 20);
         try (Snapshot snapshot = store.snapshot()) {
             assertEquals(0, snapshot.undoBytes());
@@ -121,7 +121,7 @@ class SnapshotLimitsTest {
     }
 
     @Test
-    void snapshotBeyondItsLimitEndsAndNobodyElseNotices() throws IOException {
+    void snapshotOverItsLimitFailsWithoutAffectingOthers() throws IOException {
         put(0, 40_000, 20);
         AtomicInteger tables = countTables();
         Snapshot snapshot = store.snapshot();
@@ -155,10 +155,10 @@ class SnapshotLimitsTest {
     }
 
     @Test
-    void snapshotEndsWhenThereIsNoMemoryForItAndTheWriterGoesOn() {
+    void outOfMemoryFailsTheSnapshotButNotTheWriter() {
         put(0, 40_000, 20);
         Snapshot snapshot = store.snapshot();
-        directory.fail(Act.ALLOCATE, name -> true, new IOException("Cannot allocate memory"));
+        directory.fail(FileOp.ALLOCATE, name -> true, new IOException("Cannot allocate memory"));
         put(0, 35_000, 20);
         assertThrows(StoreIOException.class, snapshot::entries);
         assertEquals(40_000, store.stats().keys());
@@ -169,10 +169,10 @@ class SnapshotLimitsTest {
      * the writer goes on.
      */
     @Test
-    void writerDoesNotFailForASnapshotThatNeedsACopyWhichCannotBeRead() {
+    void unreadableCopyNeededBySnapshotDoesNotFailWrites() {
         Snapshot snapshot = snapshotOfMergedKeys();
         directory.rule((act, name, position, length) -> {
-            if (act == Act.TOUCH && GateDirectory.segment(name)) {
+            if (act == FileOp.TOUCH && GateDirectory.segment(name)) {
                 throw new IOException("Input/output error");
             }
         });
@@ -181,7 +181,7 @@ class SnapshotLimitsTest {
     }
 
     @Test
-    void writerDoesNotFailForASnapshotThatNeedsACopyWhichIsDamaged() throws IOException {
+    void corruptCopyNeededBySnapshotDoesNotFailWrites() throws IOException {
         Snapshot snapshot = snapshotOfMergedKeys();
         for (SegmentStats segment : store.stats().segments()) {
             byte[] content = disk.content(segment.fileName());
@@ -208,7 +208,7 @@ class SnapshotLimitsTest {
     /**
      * A handler that keeps what is logged of snapshots that this class has opened: other tests have forgotten theirs.
      */
-    private static final class Heard extends Handler {
+    private static final class RecordingHandler extends Handler {
         final List<LogRecord> records = new CopyOnWriteArrayList<>();
 
         @Override
@@ -233,9 +233,9 @@ class SnapshotLimitsTest {
     }
 
     @Test
-    void forgottenSnapshotIsReportedAndFreed() throws Exception {
+    void leakedSnapshotIsReportedAndFreed() throws Exception {
         Logger log = Logger.getLogger("io.stave");
-        Heard heard = new Heard();
+        RecordingHandler heard = new RecordingHandler();
         log.addHandler(heard);
         log.setUseParentHandlers(false);
         Level before = log.getLevel();
@@ -291,7 +291,7 @@ class SnapshotLimitsTest {
     private @Nullable Snapshot toBeForgotten;
 
     @Test
-    void whatAForgottenSnapshotPinnedIsFreed() throws IOException {
+    void segmentsPinnedByLeakedSnapshotAreFreed() throws IOException {
         put(0, 100, 20_000);
         toBeForgotten = store.snapshot();
         assertEquals(100, count(toBeForgotten.keys()));

@@ -24,7 +24,7 @@ import io.stave.WriteOptions;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What a snapshot and its cursors answer; whether it is right while the store changes is for the models to say. */
+/** Tests the API of snapshots and their cursors. The model tests cover correctness under concurrent changes. */
 @ExtendWith(QuietLog.class)
 class SnapshotTest {
 
@@ -91,7 +91,7 @@ class SnapshotTest {
     }
 
     @Test
-    void emptyStoreHasNothingToShow() {
+    void snapshotOfEmptyStoreIsEmpty() {
         try (Snapshot snapshot = store.snapshot()) {
             store.put(key("later"), NONE);
             assertEquals(0, snapshot.version());
@@ -105,7 +105,7 @@ class SnapshotTest {
     }
 
     @Test
-    void seesWhatWasWrittenBeforeAndNothingAfter() {
+    void seesOnlyEarlierWrites() {
         long first = store.put(key("a"), key("1"));
         store.put(key("b"), key("2"));
         long last = store.delete(key("b"));
@@ -118,7 +118,7 @@ class SnapshotTest {
     }
 
     @Test
-    void seesWhatWasDeletedAfterwards() {
+    void seesKeysDeletedLater() {
         long first = store.put(key("a"), key("1"));
         store.put(key("b"), key("2"));
         store.delete(key("b"));
@@ -198,7 +198,7 @@ class SnapshotTest {
     }
 
     @Test
-    void positionsThatAreNotOfThisSnapshotAreRefused() {
+    void positionsOfOtherSnapshotsAreRejected() {
         fill(20);
         try (Snapshot snapshot = store.snapshot()) {
             Cursor<byte[]> keys = snapshot.keys();
@@ -222,7 +222,7 @@ class SnapshotTest {
     }
 
     @Test
-    void usedAfterTheCloseItSaysSo() {
+    void useAfterCloseThrows() {
         fill(20);
         Snapshot snapshot = store.snapshot();
         Cursor<Entry> fresh = snapshot.entries();
@@ -240,7 +240,7 @@ class SnapshotTest {
     }
 
     @Test
-    void closeOfTheStoreEndsSnapshots() {
+    void storeCloseInvalidatesSnapshots() {
         fill(20);
         Snapshot snapshot = store.snapshot();
         Cursor<Entry> cursor = snapshot.entries();
@@ -272,7 +272,7 @@ class SnapshotTest {
     }
 
     @Test
-    void closedCursorSaysSoAndLetsGoOfItsFile() {
+    void closedCursorThrowsAndReleasesItsFile() {
         fill(20);
         try (Snapshot snapshot = store.snapshot()) {
             List<String> before = disk.leaks();
@@ -289,21 +289,21 @@ class SnapshotTest {
     }
 
     @Test
-    void openingForcesNothing() {
+    void openingASnapshotDoesNotFsync() {
         fill(20);
-        int forces = directory.count(Act.FORCE, name -> true);
-        int written = directory.count(Act.WRITE, name -> true);
+        int forces = directory.count(FileOp.FORCE, name -> true);
+        int written = directory.count(FileOp.WRITE, name -> true);
         store.snapshot().close();
-        assertEquals(forces, directory.count(Act.FORCE, name -> true));
-        assertEquals(written, directory.count(Act.WRITE, name -> true));
+        assertEquals(forces, directory.count(FileOp.FORCE, name -> true));
+        assertEquals(written, directory.count(FileOp.WRITE, name -> true));
     }
 
     /** A store that has stopped goes on being read; so it can be saved key by key. */
     @Test
-    void storeThatHasStoppedCanBeWalkedOver() {
+    void stoppedStoreCanBeScanned() {
         fill(20);
         try (Snapshot before = store.snapshot()) {
-            directory.fail(Act.FORCE, GateDirectory::segment, new IOException("Input/output error"));
+            directory.fail(FileOp.FORCE, GateDirectory::segment, new IOException("Input/output error"));
             assertThrows(StoreFailedException.class, store::sync);
             assertThrows(StoreFailedException.class, () -> store.put(key("key1"), NONE));
             try (Snapshot after = store.snapshot()) {
@@ -318,7 +318,7 @@ class SnapshotTest {
      * snapshot (I5).
      */
     @Test
-    void storeThatStoppedInTheMiddleOfABatchShowsAllOfIt() {
+    void batchIsFullyVisibleIfStoreStopsWhilePublishing() {
         fill(20);
         int count = 60_000;
         Batch batch = new Batch();
@@ -326,7 +326,7 @@ class SnapshotTest {
             batch.put(key("batch" + i), new byte[8]);
         }
         try (Snapshot before = store.snapshot()) {
-            directory.fail(Act.ALLOCATE, name -> true, new IOException("Cannot allocate memory"));
+            directory.fail(FileOp.ALLOCATE, name -> true, new IOException("Cannot allocate memory"));
             assertThrows(StoreFailedException.class, () -> store.apply(batch));
             assertTrue(store.contains(key("batch" + (count - 1))));
             try (Snapshot after = store.snapshot()) {
@@ -340,7 +340,7 @@ class SnapshotTest {
     }
 
     @Test
-    void seesWhatHadNotExpiredAtItsTime() {
+    void expiryIsEvaluatedAtSnapshotTime() {
         clock.set(1000);
         store.put(key("soon"), NONE, WriteOptions.defaults().expiry(Instant.ofEpochMilli(1001)));
         store.put(key("past"), NONE, WriteOptions.defaults().expiry(Instant.ofEpochMilli(1000)));

@@ -22,40 +22,41 @@ class SnapshotUndoLogTest {
     private final Location entry = new Location();
 
     @Test
-    void namesTheRecordAtItsPlace() {
+    void identifiesRecordByLocation() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, NO_LIMIT);
         assertFalse(undoLog.find(1, 2, entry));
-        undoLog.notePlace(1, 2, -7, Integer.MAX_VALUE);
+        undoLog.recordLocation(1, 2, -7, Integer.MAX_VALUE);
         assertTrue(undoLog.find(1, 2, entry));
-        assertTrue(SnapshotUndoLog.names(entry, -7, Integer.MAX_VALUE, 5));
-        assertFalse(SnapshotUndoLog.names(entry, -8, Integer.MAX_VALUE, 5));
-        assertFalse(SnapshotUndoLog.names(entry, -7, Integer.MAX_VALUE - 1, 5));
+        assertTrue(SnapshotUndoLog.identifies(entry, -7, Integer.MAX_VALUE, 5));
+        assertFalse(SnapshotUndoLog.identifies(entry, -8, Integer.MAX_VALUE, 5));
+        assertFalse(SnapshotUndoLog.identifies(entry, -7, Integer.MAX_VALUE - 1, 5));
         assertFalse(undoLog.find(1, 3, entry));
     }
 
     @Test
-    void namesTheRecordWithItsSequenceWhereverItLies() {
+    void identifiesRecordBySequenceAtAnyLocation() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, NO_LIMIT);
         for (long sequence : new long[] {1, Integer.MAX_VALUE, 1L << 31, 1L << 32, 1L << 62, Long.MAX_VALUE}) {
-            undoLog.noteSequence(1, 2, sequence);
+            undoLog.recordSequence(1, 2, sequence);
             assertTrue(undoLog.find(1, 2, entry));
-            assertTrue(SnapshotUndoLog.names(entry, 3, 4, sequence));
-            assertFalse(SnapshotUndoLog.names(entry, 3, 4, sequence - 1));
-            assertFalse(SnapshotUndoLog.names(entry, 3, 4, sequence ^ 1L << 40));
-            assertFalse(SnapshotUndoLog.names(entry, entry.segment, entry.offset, sequence ^ 1), "no place is meant");
+            assertTrue(SnapshotUndoLog.identifies(entry, 3, 4, sequence));
+            assertFalse(SnapshotUndoLog.identifies(entry, 3, 4, sequence - 1));
+            assertFalse(SnapshotUndoLog.identifies(entry, 3, 4, sequence ^ 1L << 40));
+            assertFalse(
+                    SnapshotUndoLog.identifies(entry, entry.segment, entry.offset, sequence ^ 1), "no place is meant");
         }
         assertEquals(1, undoLog.count());
     }
 
     /** The figures that the pages and the Javadoc state. */
     @Test
-    void keyTakes28To35BytesFrom100000OnAndAtMost52From1000On() {
+    void memoryPerKeyStaysWithinBounds() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, NO_LIMIT);
         Random random = new Random(1);
         double most = 0;
         double least = Double.MAX_VALUE;
         for (int i = 1; i <= 1_000_000; i++) {
-            undoLog.notePlace(random.nextLong(), i, 1, i);
+            undoLog.recordLocation(random.nextLong(), i, 1, i);
             if (i == 999) {
                 assertTrue(undoLog.bytes() <= 52_000, "999 keys: " + undoLog.bytes());
             }
@@ -73,7 +74,7 @@ class SnapshotUndoLogTest {
     }
 
     @Test
-    void neverTakesMoreThanItsLimitAndKeepsWhatWasNoted() {
+    void staysWithinItsLimitAndKeepsExistingEntries() {
         for (long limit : new long[] {64 << 10, 1 << 20, 3_000_000}) {
             SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, limit);
             Random random = new Random(limit);
@@ -84,7 +85,7 @@ class SnapshotUndoLogTest {
             Random again = new Random(limit);
             for (int i = 0; i < noted; i++) {
                 assertTrue(undoLog.find(again.nextLong(), i, entry));
-                assertTrue(SnapshotUndoLog.names(entry, 1, i, 0));
+                assertTrue(SnapshotUndoLog.identifies(entry, 1, i, 0));
             }
             undoLog.close();
         }
@@ -93,7 +94,7 @@ class SnapshotUndoLogTest {
 
     /** A table that grows is there twice for a moment; that must not exceed the limit either. */
     @Test
-    void growthStaysBelowTheLimitToo() {
+    void staysWithinItsLimitWhileResizing() {
         long[] used = new long[2];
         TableMemory counted = new TableMemory() {
             @Override
@@ -123,7 +124,7 @@ class SnapshotUndoLogTest {
     private static int noteUntilFull(SnapshotUndoLog undoLog, Random random) {
         for (int i = 0; ; i++) {
             try {
-                undoLog.notePlace(random.nextLong(), i, 1, i);
+                undoLog.recordLocation(random.nextLong(), i, 1, i);
             } catch (SnapshotUndoLog.LimitException e) {
                 return i;
             }
@@ -131,10 +132,10 @@ class SnapshotUndoLogTest {
     }
 
     @Test
-    void notingTheSameAgainTakesNothing() {
+    void duplicateEntriesUseNoMemory() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, 64 << 10);
         for (int i = 0; i < 100_000; i++) {
-            undoLog.notePlace(1 + i % 10, 1, 1, 1);
+            undoLog.recordLocation(1 + i % 10, 1, 1, 1);
         }
         assertEquals(10, undoLog.count());
     }

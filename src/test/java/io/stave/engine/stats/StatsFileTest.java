@@ -10,7 +10,7 @@ import io.stave.Options;
 import io.stave.Stats;
 import io.stave.Stave;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.common.BackgroundErrorHandler;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.io.NoSpaceException;
@@ -18,7 +18,7 @@ import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What another process learns from the STATS file. */
+/** Tests the STATS file, through which other processes read a store's statistics. */
 class StatsFileTest {
 
     private static final byte[] KEY = "key".getBytes(StandardCharsets.UTF_8);
@@ -57,8 +57,8 @@ class StatsFileTest {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        assertEquals(StatsText.FIRST, lines.get(0));
-        assertEquals(StatsText.LAST, lines.get(lines.size() - 1));
+        assertEquals(StatsText.HEADER, lines.get(0));
+        assertEquals(StatsText.TRAILER, lines.get(lines.size() - 1));
         Map<String, String> figures = new HashMap<>();
         for (String line : lines.subList(1, lines.size() - 1)) {
             int space = line.indexOf(' ');
@@ -73,13 +73,13 @@ class StatsFileTest {
 
     /** Each put brings the proof of the force before it along. */
     @Test
-    void bytesWrittenAreThoseOfTheLogWithItsSyncMarkers() {
+    void bytesWrittenIncludesSyncMarkers() {
         try (Stave store = Stave.open(path, OPTIONS)) {
-            Inside.periodicSync(store).neverIdle();
+            StoreInternals.periodicSync(store).neverIdle();
             for (int i = 0; i < 5; i++) {
                 store.put(KEY, new byte[100]);
             }
-            Inside.periodicSync(store).mark(); // one that no group brings
+            StoreInternals.periodicSync(store).mark(); // one that no group brings
             Stats stats = store.stats();
             long log = stats.space().diskBytes() - stats.segments().size() * (long) SegmentHeader.LENGTH;
             assertEquals(5 * (20 + KEY.length + 100) + 6 * 20, log);
@@ -88,7 +88,7 @@ class StatsFileTest {
     }
 
     @Test
-    void theFileFollowsTheStore() {
+    void fileIsUpdatedAsTheStoreChanges() {
         Instant before = Instant.now();
         try (Stave store = Stave.open(path, OPTIONS)) {
             awaitFigure("keys", "0");
@@ -113,11 +113,11 @@ class StatsFileTest {
     }
 
     @Test
-    void figuresAreTheSameWhereOnlyTimeHasPassed() {
+    void elapsedTimeAloneDoesNotChangeTheValues() {
         try (Stave store = Stave.open(path, OPTIONS)) {
             Stats stats = store.stats();
-            assertEquals(StatsText.figures(stats), StatsText.figures(later(stats, 0)));
-            assertNotEquals(StatsText.figures(stats), StatsText.figures(later(stats, 1)));
+            assertEquals(StatsText.values(stats), StatsText.values(later(stats, 0)));
+            assertNotEquals(StatsText.values(stats), StatsText.values(later(stats, 1)));
         }
     }
 
@@ -140,7 +140,7 @@ class StatsFileTest {
     }
 
     @Test
-    void aCloseRemovesTheFile() throws IOException {
+    void closeRemovesTheFile() throws IOException {
         try (Stave store = Stave.open(path, OPTIONS)) {
             awaitFigure("keys", "0");
             assertEquals(0, store.stats().keys());
@@ -155,7 +155,7 @@ class StatsFileTest {
     }
 
     @Test
-    void whatACrashLeftBehindIsReplaced() throws IOException {
+    void staleFilesFromACrashAreReplaced() throws IOException {
         Files.writeString(file(), "stave-stats 1\nkeys 77\nend\n");
         Files.writeString(path.resolve("STATS.tmp"), "stave-st");
         try (Stave store = Stave.open(path, OPTIONS)) {
@@ -165,7 +165,7 @@ class StatsFileTest {
     }
 
     @Test
-    void whereRoomIsKeptForOthersTheFileStaysAsItIs() throws IOException {
+    void fileIsNotUpdatedIfSpaceIsReserved() throws IOException {
         AtomicInteger asked = new AtomicInteger();
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, true)) {
@@ -185,15 +185,15 @@ class StatsFileTest {
     }
 
     @Test
-    void aFullDiskHarmsNothingButTheFile() throws IOException {
+    void fullDiskAffectsOnlyTheStatsFile() throws IOException {
         GateDirectory directory = new GateDirectory(RealDirectory.open(path));
         try (Stave store = Engine.open(directory, OPTIONS, false)) {
             awaitFigure("keys", "0");
             GateDirectory.Rule full = directory.fail(
-                    Act.WRITE, "STATS.tmp"::equals, new NoSpaceException("STATS.tmp", "No space left on device"));
-            int before = directory.count(Act.WRITE, "STATS.tmp"::equals);
+                    FileOp.WRITE, "STATS.tmp"::equals, new NoSpaceException("STATS.tmp", "No space left on device"));
+            int before = directory.count(FileOp.WRITE, "STATS.tmp"::equals);
             store.put(KEY, new byte[100]);
-            Background.await(() -> directory.count(Act.WRITE, "STATS.tmp"::equals) >= before + 2);
+            Background.await(() -> directory.count(FileOp.WRITE, "STATS.tmp"::equals) >= before + 2);
             assertEquals("0", read().get("keys"), "it stays whole");
             store.put(KEY, new byte[100]);
             directory.remove(full);

@@ -8,10 +8,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** A call running on a thread of its own, watched by a test. The patience is only how long a hang may last. */
+/** Runs a call on its own thread, under a test's observation. The timeout only bounds how long a hang can last. */
 public final class Background<T> {
 
-    static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(10);
+    static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     private final Thread thread;
     private final CompletableFuture<T> result = new CompletableFuture<>();
@@ -49,7 +49,7 @@ public final class Background<T> {
     /** Waits for the result; what the call threw is thrown here. */
     public T join() throws Exception {
         try {
-            return result.get(PATIENCE_NANOS, TimeUnit.NANOSECONDS);
+            return result.get(TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof Exception cause) {
                 throw cause;
@@ -85,7 +85,7 @@ public final class Background<T> {
 
     /** Waits until the condition holds. */
     public static void await(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + PATIENCE_NANOS;
+        long deadline = System.nanoTime() + TIMEOUT_NANOS;
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
                 throw new AssertionError("the condition never held");

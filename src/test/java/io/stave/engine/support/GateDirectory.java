@@ -19,15 +19,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory whose operations can be counted, held at a {@link Gate}, or made to fail.
+ * A directory whose operations can be counted, blocked at a {@link Gate}, or made to fail.
  *
- * <p>A rule sees every operation before it is done; a gate that holds a force therefore holds it before anything became
- * durable.
+ * <p>A rule sees each operation before it executes, so a gate blocks an fsync before anything becomes durable.
  */
 public final class GateDirectory implements StoreDirectory {
 
     /** What is done to a file, or to the directory, whose name is then empty. */
-    public enum Act {
+    public enum FileOp {
         CREATE,
         LINK,
         OPEN,
@@ -49,7 +48,7 @@ public final class GateDirectory implements StoreDirectory {
 
     /** Sees an operation before it is done; what it throws is thrown instead. */
     public interface Rule {
-        void before(Act act, String name, long position, int length) throws IOException;
+        void before(FileOp act, String name, long position, int length) throws IOException;
     }
 
     /** Thrown by a rule for a write: some bytes reach the file, then the write fails. */
@@ -68,7 +67,7 @@ public final class GateDirectory implements StoreDirectory {
 
     private final StoreDirectory directory;
     private final List<Rule> rules = new CopyOnWriteArrayList<>();
-    private final Map<Act, Map<String, AtomicInteger>> counts = new ConcurrentHashMap<>();
+    private final Map<FileOp, Map<String, AtomicInteger>> counts = new ConcurrentHashMap<>();
     private final AtomicInteger mappings = new AtomicInteger();
     private final AtomicInteger overwrites = new AtomicInteger();
 
@@ -96,7 +95,7 @@ public final class GateDirectory implements StoreDirectory {
     }
 
     /** Holds every operation of this kind on names that match. */
-    public Gate hold(Act held, Predicate<String> names) {
+    public Gate hold(FileOp held, Predicate<String> names) {
         Gate gate = new Gate();
         gate.rule = rule((act, name, position, length) -> {
             if (act == held && names.test(name)) {
@@ -107,7 +106,7 @@ public final class GateDirectory implements StoreDirectory {
     }
 
     /** Fails every operation of this kind on names that match, until the rule is removed. */
-    public Rule fail(Act failing, Predicate<String> names, IOException failure) {
+    public Rule fail(FileOp failing, Predicate<String> names, IOException failure) {
         return rule((act, name, position, length) -> {
             if (act == failing && names.test(name)) {
                 throw failure;
@@ -122,7 +121,7 @@ public final class GateDirectory implements StoreDirectory {
     }
 
     /** How often it was done to names that match. */
-    public int count(Act act, Predicate<String> names) {
+    public int count(FileOp act, Predicate<String> names) {
         return counts.getOrDefault(act, Map.of()).entrySet().stream()
                 .filter(entry -> names.test(entry.getKey()))
                 .mapToInt(entry -> entry.getValue().get())
@@ -158,11 +157,11 @@ public final class GateDirectory implements StoreDirectory {
         return name.endsWith(".seg");
     }
 
-    private void before(Act act, String name) throws IOException {
+    private void before(FileOp act, String name) throws IOException {
         before(act, name, 0, 0);
     }
 
-    private void before(Act act, String name, long position, int length) throws IOException {
+    private void before(FileOp act, String name, long position, int length) throws IOException {
         counts.computeIfAbsent(act, key -> new ConcurrentHashMap<>())
                 .computeIfAbsent(name, key -> new AtomicInteger())
                 .incrementAndGet();
@@ -172,7 +171,7 @@ public final class GateDirectory implements StoreDirectory {
     }
 
     /** What fails a force fails it as the seam says: for good. */
-    private void beforeForce(Act act, String name) throws IOException {
+    private void beforeForce(FileOp act, String name) throws IOException {
         try {
             before(act, name, 0, 0);
         } catch (IOException e) {
@@ -180,7 +179,7 @@ public final class GateDirectory implements StoreDirectory {
         }
     }
 
-    private void beforeMemory(Act act, String name, int length) {
+    private void beforeMemory(FileOp act, String name, int length) {
         try {
             before(act, name, 0, length);
         } catch (IOException e) {
@@ -205,25 +204,25 @@ public final class GateDirectory implements StoreDirectory {
 
     @Override
     public WritableFile create(String name) throws IOException {
-        before(Act.CREATE, name);
+        before(FileOp.CREATE, name);
         return new Writable(directory.create(name));
     }
 
     @Override
     public WritableFile reopen(String name) throws IOException {
-        before(Act.OPEN, name);
+        before(FileOp.OPEN, name);
         return new Writable(directory.reopen(name));
     }
 
     @Override
     public boolean link(StoreDirectory source, String name) throws IOException {
-        before(Act.LINK, name);
+        before(FileOp.LINK, name);
         return directory.link(source instanceof GateDirectory ? ((GateDirectory) source).directory : source, name);
     }
 
     @Override
     public ReadableFile open(String name) throws IOException {
-        before(Act.OPEN, name);
+        before(FileOp.OPEN, name);
         return new Readable(directory.open(name));
     }
 
@@ -234,19 +233,19 @@ public final class GateDirectory implements StoreDirectory {
 
     @Override
     public void rename(String from, String to) throws IOException {
-        before(Act.RENAME, from);
+        before(FileOp.RENAME, from);
         directory.rename(from, to);
     }
 
     @Override
     public boolean delete(String name) throws IOException {
-        before(Act.DELETE, name);
+        before(FileOp.DELETE, name);
         return directory.delete(name);
     }
 
     @Override
     public void forceNames() throws IOException {
-        beforeForce(Act.FORCE_NAMES, "");
+        beforeForce(FileOp.FORCE_NAMES, "");
         directory.forceNames();
     }
 
@@ -262,7 +261,7 @@ public final class GateDirectory implements StoreDirectory {
 
     @Override
     public void force(String name) throws IOException {
-        beforeForce(Act.FORCE, name);
+        beforeForce(FileOp.FORCE, name);
         directory.force(name);
     }
 
@@ -280,7 +279,7 @@ public final class GateDirectory implements StoreDirectory {
 
     @Override
     public Mapping allocate(long bytes) {
-        beforeMemory(Act.ALLOCATE, "", (int) bytes);
+        beforeMemory(FileOp.ALLOCATE, "", (int) bytes);
         return new Mapped("", directory.allocate(bytes));
     }
 
@@ -330,7 +329,7 @@ public final class GateDirectory implements StoreDirectory {
 
         private void write(ByteBuffer source, long position, Write write) throws IOException {
             try {
-                before(Act.WRITE, name(), position, source.remaining());
+                before(FileOp.WRITE, name(), position, source.remaining());
             } catch (TornWrite torn) {
                 source.limit(source.position() + Math.min(torn.bytes, source.remaining()));
                 write.apply(source, position);
@@ -341,19 +340,19 @@ public final class GateDirectory implements StoreDirectory {
 
         @Override
         public void extend(long length) throws IOException {
-            before(Act.EXTEND, name(), length, 0);
+            before(FileOp.EXTEND, name(), length, 0);
             file.extend(length);
         }
 
         @Override
         public void force() throws IOException {
-            beforeForce(Act.FORCE, name());
+            beforeForce(FileOp.FORCE, name());
             file.force();
         }
 
         @Override
         public void close() throws IOException {
-            before(Act.CLOSE, name());
+            before(FileOp.CLOSE, name());
             file.close();
         }
     }
@@ -377,13 +376,13 @@ public final class GateDirectory implements StoreDirectory {
 
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
-            before(Act.READ, name(), position, target.remaining());
+            before(FileOp.READ, name(), position, target.remaining());
             return file.read(target, position);
         }
 
         @Override
         public Mapping map(long position, long length) throws IOException {
-            before(Act.MAP, name(), position, (int) length);
+            before(FileOp.MAP, name(), position, (int) length);
             return new Mapped(name(), file.map(position, length));
         }
 
@@ -406,7 +405,7 @@ public final class GateDirectory implements StoreDirectory {
 
         @Override
         public ByteBuffer buffer() {
-            beforeMemory(Act.TOUCH, name, 0);
+            beforeMemory(FileOp.TOUCH, name, 0);
             return mapping.buffer();
         }
 
@@ -422,18 +421,18 @@ public final class GateDirectory implements StoreDirectory {
 
         @Override
         public ByteBuffer lend(int offset, int length) {
-            beforeMemory(Act.LEND, name, length);
+            beforeMemory(FileOp.LEND, name, length);
             return mapping.lend(offset, length);
         }
 
         @Override
-        public void giveBack() {
-            mapping.giveBack();
+        public void endLoan() {
+            mapping.endLoan();
         }
 
         @Override
         public void release() {
-            beforeMemory(Act.RELEASE, name, mapping.length());
+            beforeMemory(FileOp.RELEASE, name, mapping.length());
             synchronized (this) {
                 if (released) {
                     return;
@@ -469,7 +468,7 @@ public final class GateDirectory implements StoreDirectory {
 
         /** Returns when so many threads have come. */
         public synchronized void awaitArrivals(int threads) throws InterruptedException {
-            long deadline = System.nanoTime() + Background.PATIENCE_NANOS;
+            long deadline = System.nanoTime() + Background.TIMEOUT_NANOS;
             while (arrived < threads) {
                 long left = deadline - System.nanoTime();
                 if (left <= 0) {

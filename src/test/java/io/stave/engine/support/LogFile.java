@@ -16,7 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** A segment file written by hand. */
+/** Builds a segment file record by record, without a store. */
 public final class LogFile {
 
     public static final StoreId STORE = new StoreId(0x1111222233334444L, 0x5555666677778888L);

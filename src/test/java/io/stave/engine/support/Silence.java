@@ -4,7 +4,7 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 
 /**
- * Keeps the store from logging where a test lets thousands of things fail; for properties, which know no
+ * Turns off the store's logging in tests that provoke thousands of failures. For property tests, which cannot use
  * {@link QuietLog}.
  */
 public final class Silence {
@@ -15,7 +15,7 @@ public final class Silence {
     private Silence() {}
 
     /** Nothing is logged from now on. */
-    public static void please() {
+    public static void enable() {
         LOG.setLevel(Level.OFF);
     }
 }

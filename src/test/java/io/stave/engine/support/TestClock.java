@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A clock that shows what it is told, to the millisecond. */
+/** A manual clock with millisecond resolution. */
 public final class TestClock implements InstantSource {
 
     private final AtomicLong millis;

@@ -3,7 +3,7 @@ package io.stave.engine.support;
 import io.stave.engine.common.NanoClock;
 import java.util.concurrent.TimeUnit;
 
-/** Time passes when somebody sleeps, or says that he has worked. */
+/** A manual nanosecond clock that advances only on a sleep or when the test advances it. */
 public final class TestNanoClock implements NanoClock {
     public long now = 5 * TimeUnit.DAYS.toNanos(1);
     public long slept;

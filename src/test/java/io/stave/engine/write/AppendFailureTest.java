@@ -18,12 +18,12 @@ import io.stave.StoreFullException;
 import io.stave.StoreIOException;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +40,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A failed append leaves nothing, fails what was gathered behind it, and the store lives on (I8). */
+/**
+ * Tests that a failed append leaves no trace, also fails the writes queued after it, and does not stop the store (I8).
+ */
 @ExtendWith(QuietLog.class)
 class AppendFailureTest {
 
@@ -60,7 +62,7 @@ class AppendFailureTest {
     void open() throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
         store = Engine.open(directory, OPTIONS, false);
-        Inside.periodicSync(store).neverIdle();
+        StoreInternals.periodicSync(store).neverIdle();
     }
 
     @AfterEach
@@ -82,7 +84,7 @@ class AppendFailureTest {
         directory.rule((act, name, position, length) -> {
             // Zeros that are written ahead, and what is written of a segment that is created ahead, may fail, and
             // nothing comes of it.
-            if (act == Act.WRITE
+            if (act == FileOp.WRITE
                     && GateDirectory.segment(name)
                     && !Thread.currentThread().getName().equals("stave-roll")
                     && position > 0
@@ -94,7 +96,7 @@ class AppendFailureTest {
     }
 
     @Test
-    void aFullDiskFailsTheWriteAndTheStoreLivesOn() {
+    void fullDiskFailsTheWriteButNotTheStore() {
         store.put(key(1), VALUE);
         failNextWrite(full());
         assertThrows(StoreFullException.class, () -> store.put(key(1), "other".getBytes(UTF_8)));
@@ -104,7 +106,7 @@ class AppendFailureTest {
     }
 
     @Test
-    void anErrorOfTheDiskFailsTheWriteAndTheStoreLivesOn() {
+    void ioErrorFailsTheWriteButNotTheStore() {
         store.put(key(1), VALUE);
         failNextWrite(new IOException("Input/output error"));
         assertThrows(StoreIOException.class, () -> store.delete(key(1)));
@@ -115,7 +117,7 @@ class AppendFailureTest {
 
     /** Both groups are used in turn, and one whose write failed must take any record again. */
     @Test
-    void everyWriteMayBeLongerThanTheOneThatFailedBefore() {
+    void writesSucceedAfterFailedAppendsOfAnyLength() {
         for (int i = 1; i < 200; i++) {
             failNextWrite(full());
             int length = 100 * i;
@@ -129,10 +131,10 @@ class AppendFailureTest {
 
     /** What is left of the room is for records, not for zeros ahead of them. */
     @Test
-    void whereRoomIsShortNoZerosAreWritten() {
+    void zeroFillIsSkippedWhenSpaceIsLow() {
         AtomicInteger zeros = new AtomicInteger();
         directory.rule((act, name, position, length) -> {
-            if (act == Act.WRITE && GateDirectory.segment(name) && length > 2_000) {
+            if (act == FileOp.WRITE && GateDirectory.segment(name) && length > 2_000) {
                 zeros.incrementAndGet();
             }
         });
@@ -151,19 +153,19 @@ class AppendFailureTest {
     }
 
     @Test
-    void nothingOfAFailedAppendComesBack() throws IOException {
+    void failedAppendIsNeverResurrected() throws IOException {
         store.put(key(1), VALUE);
         // The second half of a large value fails: the first half is in the file.
-        int written = directory.count(Act.WRITE, GateDirectory::segment);
+        int written = directory.count(FileOp.WRITE, GateDirectory::segment);
         byte[] large = new byte[1 << 20];
         Arrays.fill(large, (byte) 7);
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
-            if (act == Act.WRITE && length > large.length) {
+            if (act == FileOp.WRITE && length > large.length) {
                 throw new GateDirectory.TornWrite(large.length / 2, full());
             }
         });
         assertThrows(StoreFullException.class, () -> store.put(key(2), large));
-        assertTrue(directory.count(Act.WRITE, GateDirectory::segment) > written + 100, "the undo wrote zeros");
+        assertTrue(directory.count(FileOp.WRITE, GateDirectory::segment) > written + 100, "the undo wrote zeros");
         directory.remove(rule);
         assertNull(store.get(key(2)));
         store.put(key(3), VALUE);
@@ -176,17 +178,17 @@ class AppendFailureTest {
     }
 
     @Test
-    void anAppendThatCannotBeUndoneStopsTheStore() throws IOException {
+    void failedUndoOfAnAppendStopsTheStore() throws IOException {
         store.put(key(1), VALUE);
         byte[] large = new byte[600_000];
         Arrays.fill(large, (byte) 1); // zeros would leave nothing to undo
         AtomicBoolean torn = new AtomicBoolean();
         IOException cause = new IOException("Input/output error");
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
-            if (act == Act.WRITE && length > large.length) {
+            if (act == FileOp.WRITE && length > large.length) {
                 torn.set(true);
                 throw new GateDirectory.TornWrite(large.length / 2, cause);
-            } else if (act == Act.WRITE && torn.get()) {
+            } else if (act == FileOp.WRITE && torn.get()) {
                 throw cause;
             }
         });
@@ -204,25 +206,25 @@ class AppendFailureTest {
 
     /** Nobody has asked for it, so the store must not stop because there is no file descriptor to map more. */
     @Test
-    void syncMarkerThatNeedsALongerMappingCanBeMissing() {
+    void failedRemapForSyncMarkerIsHarmless() {
         int mapped = 64 * 1024;
         int before = 64 + 20 + 20 + key(1).length; // header, marker, record
         store.put(key(1), new byte[mapped - 10 - before], OS);
-        int extended = directory.count(Act.EXTEND, GateDirectory::segment);
+        int extended = directory.count(FileOp.EXTEND, GateDirectory::segment);
         GateDirectory.Rule rule =
-                directory.fail(Act.OPEN, GateDirectory::segment, new IOException("Too many open files"));
-        Inside.periodicSync(store).mark();
+                directory.fail(FileOp.OPEN, GateDirectory::segment, new IOException("Too many open files"));
+        StoreInternals.periodicSync(store).mark();
         directory.remove(rule);
-        assertEquals(extended + 1, directory.count(Act.EXTEND, GateDirectory::segment), "else this shows nothing");
+        assertEquals(extended + 1, directory.count(FileOp.EXTEND, GateDirectory::segment), "else this shows nothing");
         store.put(key(2), VALUE);
         assertArrayEquals(VALUE, store.get(key(2)));
     }
 
     /** A condition may have counted on the write that failed, so all that was gathered behind it fails too. */
     @Test
-    void whatWasGatheredBehindAFailedAppendFailsToo() throws Exception {
+    void writesQueuedAfterAFailedAppendAlsoFail() throws Exception {
         long first = store.put(key(1), VALUE);
-        GateDirectory.Gate gate = directory.hold(Act.WRITE, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.WRITE, GateDirectory::segment);
         failNextWrite(full());
         Background<Long> failing = Background.run(() -> store.put(key(1), "second".getBytes(UTF_8)));
         gate.awaitArrivals(1);
@@ -242,8 +244,8 @@ class AppendFailureTest {
 
     /** A refusal that rests on a write that failed is decided anew. */
     @Test
-    void aRefusalThatRestsOnAFailedAppendIsDecidedAnew() throws Exception {
-        GateDirectory.Gate gate = directory.hold(Act.WRITE, GateDirectory::segment);
+    void rejectionBasedOnFailedAppendIsReevaluated() throws Exception {
+        GateDirectory.Gate gate = directory.hold(FileOp.WRITE, GateDirectory::segment);
         failNextWrite(full());
         Background<Long> failing = Background.run(() -> store.put(key(1), VALUE));
         gate.awaitArrivals(1);
@@ -257,7 +259,7 @@ class AppendFailureTest {
 
     /** One failure fails one group and the one behind it, however many writers try again at once. */
     @Test
-    void oneFailureDoesNotFailAllThatFollow() throws Exception {
+    void oneFailureDoesNotFailAllLaterWrites() throws Exception {
         for (int round = 0; round < 20; round++) {
             failNextWrite(full());
             AtomicInteger failures = new AtomicInteger();
@@ -285,18 +287,18 @@ class AppendFailureTest {
 
     /** What was acknowledged can be forced although somebody else's write, which shares the group, fails. */
     @Test
-    void syncSucceedsBesideWritesThatFail() throws Exception {
+    void syncSucceedsWhileOtherWritesFail() throws Exception {
         store.put(key(1), VALUE, OS);
-        GateDirectory.Gate gate = directory.hold(Act.WRITE, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.WRITE, GateDirectory::segment);
         failNextWrite(full());
         Background<Long> failing = Background.run(() -> store.put(key(2), VALUE, OS));
         gate.awaitArrivals(1);
         Background<Boolean> sync = Background.start(store::sync).awaitParkedOn(WriteRequest.class);
-        int forces = directory.count(Act.FORCE, GateDirectory::segment);
+        int forces = directory.count(FileOp.FORCE, GateDirectory::segment);
         directory.open(gate);
         assertThrows(StaveException.class, failing::join);
         assertTrue(sync.join());
-        assertTrue(directory.count(Act.FORCE, GateDirectory::segment) > forces);
+        assertTrue(directory.count(FileOp.FORCE, GateDirectory::segment) > forces);
     }
 
     private static long segmentsIn(GateDirectory directory) throws IOException {
@@ -305,7 +307,7 @@ class AppendFailureTest {
 
     /** Each attempt to create a segment takes back what it did. */
     @Test
-    void aSegmentThatCannotBeListedLeavesNothingBehind() throws IOException {
+    void failedManifestEditLeavesNoSegmentBehind() throws IOException {
         store.close();
         directory = new GateDirectory(RealDirectory.create(path));
         store = Engine.open(directory, OPTIONS.segmentLength(4096), false);
@@ -313,7 +315,7 @@ class AppendFailureTest {
                 key(0), new byte[3980]); // as long as the first mapping, and no other is made that has to be given back
         int mappings = directory.mappings() - 1; // what was noted of the full segment goes when that is sealed
         long segments = segmentsIn(directory);
-        GateDirectory.Rule rule = directory.fail(Act.CREATE, name -> name.startsWith("MANIFEST"), full());
+        GateDirectory.Rule rule = directory.fail(FileOp.CREATE, name -> name.startsWith("MANIFEST"), full());
         for (int i = 0; i < 3; i++) {
             assertThrows(StoreFullException.class, () -> store.put(key(1), VALUE));
         }

@@ -20,7 +20,7 @@ import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Allocations;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -78,7 +78,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void areAcknowledgedWithTheirVersions() throws Exception {
+    void futuresCompleteWithTheVersion() throws Exception {
         long put = get(store.putAsync(KEY, VALUE));
         assertEquals(put, store.getEntry(KEY).version());
         assertEquals(put + 1, get(store.deleteAsync(KEY)));
@@ -87,7 +87,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void completeInTheOrderTheyWereMade() throws Exception {
+    void futuresCompleteInSubmissionOrder() throws Exception {
         List<Long> order = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<?>[] futures = new CompletableFuture<?>[2000];
         for (int i = 0; i < futures.length; i++) {
@@ -109,7 +109,7 @@ class AsyncWritesTest {
 
     /** An absent key has no version to sort by, but the answer keeps its place. */
     @Test
-    void theDeleteOfAnAbsentKeyCompletesInOrderWithNoVersion() throws Exception {
+    void deleteOfAbsentKeyCompletesInOrderWithNoVersion() throws Exception {
         GateDirectory.Gate gate = holdForces();
         List<String> order = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<?> first = store.putAsync(KEY, VALUE).thenAccept(version -> order.add("put"));
@@ -125,7 +125,7 @@ class AsyncWritesTest {
 
     private GateDirectory.Gate holdForces() {
         store.put("first".getBytes(UTF_8), VALUE);
-        return directory.hold(Act.FORCE, GateDirectory::segment);
+        return directory.hold(FileOp.FORCE, GateDirectory::segment);
     }
 
     @Test
@@ -158,7 +158,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void beyondTheLimitRefuseRefuses() throws Exception {
+    void refusePolicyRejectsWritesOverTheLimit() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
         GateDirectory.Gate gate = holdForces();
         List<CompletableFuture<Long>> accepted = new ArrayList<>();
@@ -185,7 +185,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void beyondTheLimitBlockWaits() throws Exception {
+    void blockPolicyBlocksWritesOverTheLimit() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
         GateDirectory.Gate gate = holdForces();
         List<CompletableFuture<Long>> accepted = Collections.synchronizedList(new ArrayList<>());
@@ -214,7 +214,7 @@ class AsyncWritesTest {
 
     /** Nothing would ever make room for it. */
     @Test
-    void aWriteBeyondTheLimitIsAcceptedWhenNothingElseWaits() throws Exception {
+    void oversizedWriteIsAcceptedIfQueueIsEmpty() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
         get(store.putAsync(KEY, new byte[1 << 20], REFUSE));
         GateDirectory.Gate gate = holdForces();
@@ -227,7 +227,7 @@ class AsyncWritesTest {
 
     /** Many groups behind a held force: what they take is bounded by the limit and not by their number. */
     @Test
-    void memoryIsBoundedThoughGroupsQueueUp() throws Exception {
+    void memoryIsBoundedWhileGroupsQueueUp() throws Exception {
         reopen(Options.defaults()
                 .mergePolicy(MergePolicy.manual())
                 .segmentLength(64 * 1024)
@@ -274,7 +274,7 @@ class AsyncWritesTest {
 
     /** The thread that runs callbacks makes the room, so it is refused where others wait. */
     @Test
-    void aCallbackNeverWaitsForRoom() throws Exception {
+    void callbackNeverBlocksOnAFullQueue() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
         GateDirectory.Gate gate = holdForces(); // or else the callback might run here
         CompletableFuture<Integer> accepted = store.putAsync(KEY, VALUE).thenApply(version -> {
@@ -294,7 +294,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void aCallbackThatIsInterruptedHarmsNobody() throws Exception {
+    void interruptInACallbackIsHarmless() throws Exception {
         for (int i = 1; i < 20; i++) {
             GateDirectory.Gate gate = holdForces(); // or else the callback might run here
             CompletableFuture<Void> interrupting = store.putAsync(key(i), VALUE)
@@ -308,7 +308,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void aFutureThatIsCancelledOrFailsInACallbackHarmsNobody() throws Exception {
+    void cancelledFutureOrThrowingCallbackIsHarmless() throws Exception {
         GateDirectory.Gate gate = holdForces();
         CompletableFuture<Long> first = store.putAsync(KEY, VALUE);
         gate.awaitArrivals(1);
@@ -327,7 +327,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void anInterruptedCallerIsServed() throws Exception {
+    void writeFromInterruptedThreadSucceeds() throws Exception {
         Thread.currentThread().interrupt();
         CompletableFuture<Long> future = store.putAsync(KEY, VALUE);
         assertTrue(Thread.interrupted());

@@ -20,7 +20,7 @@ import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Allocations;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Batches that nobody waits for: order, copies, and how much may be under way. */
+/** Tests asynchronous batches: ordering, copying and the in-flight limit. */
 class BatchAsyncTest {
 
     private static final Options OPTIONS = Options.defaults().mergePolicy(MergePolicy.manual());
@@ -82,14 +82,14 @@ class BatchAsyncTest {
 
     /** Holds the force of a put, so that all that follows queues up. */
     private CompletableFuture<Long> hold() throws InterruptedException {
-        gate = directory.hold(Act.FORCE, GateDirectory::segment);
+        gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         CompletableFuture<Long> held = store.putAsync(key(0), VALUE);
         gate.awaitArrivals(1);
         return held;
     }
 
     @Test
-    void areAnsweredInTheOrderOfTheirVersions() throws Exception {
+    void futuresCompleteInVersionOrder() throws Exception {
         List<Long> order = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<?>[] futures = new CompletableFuture<?>[600];
         for (int i = 0; i < futures.length; i++) {
@@ -113,7 +113,7 @@ class BatchAsyncTest {
     }
 
     @Test
-    void theBatchMayChangeAfterTheCall() throws Exception {
+    void batchMayChangeAfterTheCall() throws Exception {
         CompletableFuture<Long> held = hold();
         List<CompletableFuture<BatchResult>> results = new ArrayList<>();
         Batch batch = new Batch();
@@ -139,7 +139,7 @@ class BatchAsyncTest {
     }
 
     @Test
-    void allBytesOfABatchCountAsUnderWay() throws Exception {
+    void allBytesOfABatchCountAsInFlight() throws Exception {
         CompletableFuture<Long> held = hold();
         long before = store.stats().operations().asyncBytesInFlight();
         Batch small = of(1000).require(KEY, Stave.NO_VERSION);
@@ -167,7 +167,7 @@ class BatchAsyncTest {
 
     /** Whoever is refused, or has to wait, has not taken memory for it. */
     @Test
-    void beyondTheLimitBatchesAreRefusedOrWaitBeforeTheyAreCopied() throws Exception {
+    void limitIsEnforcedBeforeTheBatchIsCopied() throws Exception {
         CompletableFuture<Long> held = hold();
         CompletableFuture<BatchResult> accepted = store.applyAsync(of(LIMIT * 3 / 4), REFUSE);
         Batch large = of(30 * LIMIT);
@@ -197,7 +197,7 @@ class BatchAsyncTest {
     }
 
     @Test
-    void aBatchBeyondTheLimitIsAcceptedWhenNothingElseIsUnderWay() throws Exception {
+    void oversizedBatchIsAcceptedIfNothingIsInFlight() throws Exception {
         assertTrue(get(store.applyAsync(of(5 * LIMIT), REFUSE)).applied());
     }
 
@@ -206,7 +206,7 @@ class BatchAsyncTest {
      * room.
      */
     @Test
-    void whoComesLaterDoesNotTakeTheRoomThatABatchWaitsFor() throws Exception {
+    void laterWritesDoNotStarveABlockedBatch() throws Exception {
         CompletableFuture<Long> held = hold();
         Background<BatchResult> large =
                 Background.run(() -> get(store.applyAsync(of(2 * LIMIT)))).awaitWaiting();
@@ -223,7 +223,7 @@ class BatchAsyncTest {
     }
 
     @Test
-    void aCallbackMayApplyABatch() throws Exception {
+    void callbackMayApplyABatch() throws Exception {
         CompletableFuture<BatchResult> chain = store.applyAsync(of(10));
         for (int i = 0; i < 50; i++) {
             int number = i;

@@ -23,7 +23,7 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,7 +38,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The conditions of a batch see what is on its way, together, and an answer that rests on it waits for it (I2). */
+/**
+ * Tests that the conditions of a batch see pending writes atomically, and that a result that depends on such a write
+ * waits for it (I2).
+ */
 @ExtendWith(QuietLog.class)
 class BatchConditionsTest {
 
@@ -81,7 +84,7 @@ class BatchConditionsTest {
     }
 
     /** Runs the call and waits until it is held where it appends or forces. */
-    private <T> Background<T> held(Act act, Call<T> call) throws InterruptedException {
+    private <T> Background<T> held(FileOp act, Call<T> call) throws InterruptedException {
         gate = directory.hold(act, GateDirectory::segment);
         Background<T> running = Background.run(call::run);
         gate.awaitArrivals(1);
@@ -102,7 +105,7 @@ class BatchConditionsTest {
 
     /** The same for a put whose append will fail. */
     private Background<Long> heldToFail(byte[] value) throws InterruptedException {
-        gate = directory.hold(Act.WRITE, GateDirectory::segment);
+        gate = directory.hold(FileOp.WRITE, GateDirectory::segment);
         failNextWrite();
         Background<Long> running = Background.run(() -> store.put(KEY, value));
         gate.awaitArrivals(1);
@@ -112,7 +115,7 @@ class BatchConditionsTest {
     private void failNextWrite() {
         AtomicBoolean done = new AtomicBoolean();
         directory.rule((act, name, position, length) -> {
-            if (act == Act.WRITE && GateDirectory.segment(name) && done.compareAndSet(false, true)) {
+            if (act == FileOp.WRITE && GateDirectory.segment(name) && done.compareAndSet(false, true)) {
                 throw new NoSpaceException("a segment", null);
             }
         });
@@ -127,9 +130,9 @@ class BatchConditionsTest {
     }
 
     @Test
-    void aRefusalWaitsForTheWriteThatCausedIt() throws Exception {
+    void rejectionWaitsForTheWriteThatCausedIt() throws Exception {
         long other = store.put(OTHER, value(1));
-        Background<Long> put = held(Act.FORCE, () -> store.put(KEY, value(1)));
+        Background<Long> put = held(FileOp.FORCE, () -> store.put(KEY, value(1)));
         Background<BatchResult> refused = waiting(writes().require(OTHER, other).require(KEY, Stave.NO_VERSION));
         Background<BatchResult> weak = waiting(writes().require(KEY, Stave.NO_VERSION), OS);
         Background<BatchResult> large = waiting(largeWrites().require(KEY, Stave.NO_VERSION));
@@ -150,9 +153,9 @@ class BatchConditionsTest {
 
     /** To say that the second condition is the first to fail is to say that the first holds, which is pending. */
     @Test
-    void aRefusalWaitsForTheWritesThatTheConditionsBeforeItRestOn() throws Exception {
+    void rejectionWaitsForWritesThatEarlierConditionsSaw() throws Exception {
         long version = store.put(KEY, value(1));
-        Background<Long> put = held(Act.FORCE, () -> store.put(KEY, value(2)));
+        Background<Long> put = held(FileOp.FORCE, () -> store.put(KEY, value(2)));
         Background<BatchResult> refused =
                 waiting(writes().require(KEY, version + 1).require(OTHER, 99));
         directory.open(gate);
@@ -161,9 +164,9 @@ class BatchConditionsTest {
     }
 
     @Test
-    void conditionsThatHoldByPendingWritesAreToldWhenTheseEnded() throws Exception {
+    void successBasedOnPendingWritesWaitsForThem() throws Exception {
         long version = store.put(KEY, value(1));
-        Background<Long> put = held(Act.FORCE, () -> store.put(KEY, value(2)));
+        Background<Long> put = held(FileOp.FORCE, () -> store.put(KEY, value(2)));
         Background<BatchResult> alone =
                 waiting(new Batch().require(OTHER, Stave.NO_VERSION).require(KEY, version + 1));
         directory.open(gate);
@@ -172,9 +175,9 @@ class BatchConditionsTest {
     }
 
     @Test
-    void whatRestsOnNothingPendingIsAnsweredAtOnce() throws Exception {
+    void resultIndependentOfPendingWritesIsImmediate() throws Exception {
         long version = store.put(OTHER, value(1));
-        Background<Long> put = held(Act.FORCE, () -> store.put(KEY, value(1)));
+        Background<Long> put = held(FileOp.FORCE, () -> store.put(KEY, value(1)));
         assertTrue(store.apply(new Batch().require(OTHER, version)).applied());
         assertFalse(store.apply(new Batch().require(OTHER, version + 1)).applied());
         assertFalse(store.apply(largeWrites().require(THIRD, 1)).applied());
@@ -190,8 +193,8 @@ class BatchConditionsTest {
     }
 
     @Test
-    void conditionsHoldOnWhatIsPendingInAnyGroup() throws Exception {
-        Background<Long> put = held(Act.FORCE, () -> store.put(KEY, value(1)));
+    void conditionsSeePendingWritesInAnyGroup() throws Exception {
+        Background<Long> put = held(FileOp.FORCE, () -> store.put(KEY, value(1)));
         long version = store.stats().lastVersion();
         Background<BatchResult> large =
                 waiting(new Batch().require(KEY, version).put(KEY, LARGE).put(OTHER, LARGE));
@@ -221,8 +224,8 @@ class BatchConditionsTest {
      * one.
      */
     @Test
-    void groupsFollowEachOtherInTheOrderOfTheirVersions() throws Exception {
-        Background<Long> leading = held(Act.FORCE, () -> store.put(KEY, value(0)));
+    void groupsCommitInVersionOrder() throws Exception {
+        Background<Long> leading = held(FileOp.FORCE, () -> store.put(KEY, value(0)));
         CompletableFuture<Long> before = store.putAsync(KEY, value(1));
         CompletableFuture<BatchResult> large =
                 store.applyAsync(new Batch().put(KEY, LARGE).put(OTHER, LARGE));
@@ -249,7 +252,7 @@ class BatchConditionsTest {
     }
 
     @Test
-    void aRefusalThatRestsOnAFailedWriteIsDecidedAnew() throws Exception {
+    void rejectionBasedOnFailedWriteIsReevaluated() throws Exception {
         Background<Long> failing = heldToFail(value(1));
         Background<BatchResult> small =
                 waiting(new Batch().require(KEY, Stave.NO_VERSION).put(OTHER, value(2)));
@@ -267,8 +270,8 @@ class BatchConditionsTest {
 
     /** The older group ends well and the newer one fails: an answer that rests on both is worth nothing then. */
     @Test
-    void aRefusalThatRestsOnSeveralGroupsWaitsForTheNewest() throws Exception {
-        Background<Long> older = held(Act.FORCE, () -> store.put(KEY, value(1)));
+    void rejectionBasedOnSeveralGroupsWaitsForTheNewest() throws Exception {
+        Background<Long> older = held(FileOp.FORCE, () -> store.put(KEY, value(1)));
         long version = store.stats().lastVersion();
         failNextWrite();
         Background<Long> newer =
@@ -289,8 +292,8 @@ class BatchConditionsTest {
 
     /** Two large batches wait, each a group of its own, behind the one that is being forced. */
     @Test
-    void theNewestOfSeveralWaitingGroupsDecides() throws Exception {
-        Background<Long> leading = held(Act.FORCE, () -> store.put(KEY, value(0)));
+    void newestPendingGroupDecidesTheCondition() throws Exception {
+        Background<Long> leading = held(FileOp.FORCE, () -> store.put(KEY, value(0)));
         long version = store.stats().lastVersion();
         CompletableFuture<BatchResult> first =
                 store.applyAsync(new Batch().put(KEY, LARGE).put(OTHER, LARGE));
@@ -315,7 +318,7 @@ class BatchConditionsTest {
 
     /** It may have counted on what was not applied. */
     @Test
-    void whatWasAppliedOnTopOfAFailedWriteFailsWithIt() throws Exception {
+    void batchDependingOnAFailedWriteAlsoFails() throws Exception {
         long version = store.put(KEY, value(0));
         Background<Long> failing = heldToFail(value(1));
         Background<BatchResult> small = waiting(writes().require(KEY, version + 1));
@@ -337,11 +340,11 @@ class BatchConditionsTest {
      * Versions are read before the lock is taken; where a key has moved by then it is looked at again, and only there.
      */
     @Test
-    void aKeyThatIsMergedOrWrittenWhileItsVersionIsReadIsLookedAtAgain() throws Exception {
+    void versionIsReadAgainAfterConcurrentMergeOrWrite() throws Exception {
         long version = store.put(KEY, value(1), OS);
         store.put(OTHER, value(1), OS);
         store.put(OTHER, value(2), OS);
-        gate = directory.hold(Act.TOUCH, GateDirectory::segment);
+        gate = directory.hold(FileOp.TOUCH, GateDirectory::segment);
         Background<BatchResult> holds =
                 Background.run(() -> store.apply(writes().require(KEY, version).require("absent".getBytes(UTF_8), 0)));
         Background<BatchResult> late =
@@ -364,7 +367,7 @@ class BatchConditionsTest {
     }
 
     @Test
-    void aDamagedRecordOfAConditionIsToldAndNothingIsApplied() throws Exception {
+    void corruptRecordInAConditionFailsTheBatch() throws Exception {
         long version = store.put(KEY, "to be damaged".getBytes(UTF_8));
         SegmentStats segment = store.stats().segments().get(0);
         Path file = path.resolve(segment.fileName());

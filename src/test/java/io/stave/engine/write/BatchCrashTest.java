@@ -8,8 +8,8 @@ import io.stave.BatchResult;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
-import io.stave.Proof;
 import io.stave.Stave;
+import io.stave.TestDepth;
 import io.stave.engine.Engine;
 import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.CrashState;
@@ -23,7 +23,7 @@ import io.stave.engine.model.History.Change;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
 import io.stave.engine.support.Silence;
 import java.util.ArrayList;
@@ -35,10 +35,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * A power cut leaves all of a batch or nothing of it, wherever the disk was in writing it (I5), and so does each one
- * after it.
- */
+/** Tests that a batch is atomic under power loss at any point of its write (I5), including repeated power losses. */
 @Tag("proof")
 class BatchCrashTest {
 
@@ -46,13 +43,13 @@ class BatchCrashTest {
             Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
 
     /** One crash in so many is tried. */
-    private static final int SHARE = Proof.of(5, 1, 1);
+    private static final int SHARE = TestDepth.of(5, 1, 1);
 
     private int written;
 
     @BeforeAll
     static void quiet() {
-        Silence.please();
+        Silence.enable();
     }
 
     /** Something done to a store, and where in the log of the disk it began. */
@@ -67,14 +64,14 @@ class BatchCrashTest {
     }
 
     /** A store that does one thing after the other, and remembers. */
-    private final class Life {
+    private final class Scenario {
         final SimulatedDirectory directory = new SimulatedDirectory().keepHistory();
         final Stave store;
         final History history = new History();
         final List<Step> steps = new ArrayList<>();
         final boolean durable;
 
-        Life(Durability durability) {
+        Scenario(Durability durability) {
             store = Engine.open(directory, OPTIONS.durability(durability), true);
             durable = durability.isSync();
         }
@@ -174,7 +171,7 @@ class BatchCrashTest {
     /**
      * In batches of all kinds: joining a group, longer than a segment, of deletes only, over and over the same keys.
      */
-    private void live(Life life) {
+    private void live(Scenario life) {
         life.put(0, 100);
         life.put(7, 500);
         life.batch(List.of(put(1, 60), put(2, 700), delete(0), put(3, 0)));
@@ -185,24 +182,24 @@ class BatchCrashTest {
     }
 
     @Test
-    void everyCrashLeavesAllOfABatchOrNothing() {
-        Life life = new Life(Durability.SYNC);
+    void batchIsAtomicAtEveryCrashPoint() {
+        Scenario life = new Scenario(Durability.SYNC);
         live(life);
         life.crashEverywhereFrom(0, 1);
         life.store.close();
     }
 
     @Test
-    void everyCrashLeavesWholeBatchesWhenNothingIsForced() {
-        Life life = new Life(Durability.OS);
+    void unsyncedBatchIsAtomicAtEveryCrashPoint() {
+        Scenario life = new Scenario(Durability.OS);
         live(life);
         life.crashEverywhereFrom(2, 1);
         life.store.close();
     }
 
     @Test
-    void everyCrashInAMergeOfBatchesLeavesThemWhole() {
-        Life life = new Life(Durability.SYNC);
+    void batchStaysAtomicIfAMergeCrashes() {
+        Scenario life = new Scenario(Durability.SYNC);
         live(life);
         int merging = life.steps.size();
         life.merge();
@@ -214,8 +211,8 @@ class BatchCrashTest {
 
     /** A large batch is a group of its own, with more bytes than any group that gathers. */
     @Test
-    void aLargeBatchTornAtAnySectorIsThereWholeOrNotAtAll() {
-        Life life = new Life(Durability.SYNC);
+    void largeBatchTornAtAnySectorIsAtomic() {
+        Scenario life = new Scenario(Durability.SYNC);
         life.put(1, 300);
         life.batch(List.of(put(1, 90_000), put(2, 90_000), delete(3), put(3, 90_000), put(1, 11)));
         assertTrue(batch(life.steps.get(1).changes).bytes() > WriteRequest.LARGE);
@@ -224,8 +221,8 @@ class BatchCrashTest {
     }
 
     @Test
-    void aLargeBatchTornBetweenAnyOfItsRecordsIsNotThere() {
-        Life life = new Life(Durability.SYNC);
+    void largeBatchTornBetweenRecordsIsDropped() {
+        Scenario life = new Scenario(Durability.SYNC);
         life.put(1, 300);
         List<Change> changes =
                 List.of(put(1, 90_000), put(2, 90_000), put(3, 90_000), delete(3), put(1, 11), delete(2));
@@ -266,14 +263,14 @@ class BatchCrashTest {
      * missing.
      */
     @Test
-    void batchesOfOneGroupAreCutOneByOne() throws InterruptedException {
+    void batchesOfOneGroupAreTruncatedIndividually() throws InterruptedException {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, false);
         History history = new History();
         byte[] first = nextValue(30);
         history.applied(0, first, store.put(Keys.key(0), first));
-        Gate leader = directory.hold(Act.FORCE, GateDirectory::segment);
+        Gate leader = directory.hold(FileOp.FORCE, GateDirectory::segment);
         byte[] second = nextValue(30);
         CompletableFuture<Long> leading = store.putAsync(Keys.key(0), second);
         leader.awaitArrivals(1);
@@ -285,7 +282,7 @@ class BatchCrashTest {
                 List.of(put(5, 30), put(1, 400), put(5, 0), put(6, 700)));
         List<CompletableFuture<BatchResult>> answers = new ArrayList<>();
         group.forEach(changes -> answers.add(store.applyAsync(batch(changes))));
-        Gate followers = directory.hold(Act.FORCE, GateDirectory::segment);
+        Gate followers = directory.hold(FileOp.FORCE, GateDirectory::segment);
         directory.open(leader);
         long version = leading.join();
         history.applied(0, second, version);

@@ -23,7 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Values of a batch expire as others do; what is judged or put together is so at one time, though the clock goes on.
+ * Tests expiry in batches. All conditions of a batch use one clock reading, and so do all its puts, even while the
+ * clock advances.
  */
 class BatchExpiryTest {
 
@@ -83,7 +84,7 @@ class BatchExpiryTest {
     }
 
     @Test
-    void aKeyThatHasExpiredIsAbsentForConditions() {
+    void conditionsTreatExpiredKeyAsAbsent() {
         long version = store.put(KEY, VALUE, SECOND);
         assertTrue(store.apply(new Batch().require(KEY, version)).applied());
         clock.advance(1000);
@@ -96,7 +97,7 @@ class BatchExpiryTest {
 
     /** Two values that expire together: at no time is one of them there without the other. */
     @Test
-    void conditionsAreJudgedAtOneTime() {
+    void conditionsAreEvaluatedAtOneInstant() {
         int held = 0;
         int failed = 0;
         for (int late = 0; late < 8; late++) {
@@ -116,7 +117,7 @@ class BatchExpiryTest {
     }
 
     @Test
-    void anExpiryForAllIsRefused() {
+    void batchWideExpiryIsRejected() {
         Batch batch = new Batch().put(KEY, VALUE);
         assertThrows(IllegalArgumentException.class, () -> store.apply(batch, SECOND));
         assertThrows(

@@ -23,7 +23,7 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.util.Arrays;
@@ -33,7 +33,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A batch that fails leaves nothing behind, in the store or on the disk (I5, I8). */
+/** Tests that a failed batch leaves no trace in the store or on disk (I5, I8). */
 @ExtendWith(QuietLog.class)
 class BatchFailureTest {
 
@@ -81,7 +81,7 @@ class BatchFailureTest {
     private static void breakOff(GateDirectory directory, int length, int done, IOException failure) {
         AtomicBoolean broken = new AtomicBoolean();
         directory.rule((act, name, position, bytes) -> {
-            if (act == Act.WRITE
+            if (act == FileOp.WRITE
                     && GateDirectory.segment(name)
                     && bytes >= length
                     && broken.compareAndSet(false, true)) {
@@ -91,7 +91,7 @@ class BatchFailureTest {
     }
 
     @Test
-    void aWriteThatBreaksOffAnywhereLeavesNothingOfTheBatch() {
+    void partialWriteAtAnyOffsetLeavesNoTrace() {
         for (int bytes : new int[] {700, 3000, WriteRequest.LARGE + 5000}) {
             int step = 1 + bytes / 60;
             for (int done = 0; done < bytes; done += step) {
@@ -118,7 +118,7 @@ class BatchFailureTest {
     }
 
     @Test
-    void aForceThatFailsShowsNothingOfTheBatchAndStopsTheStore() {
+    void failedFsyncHidesTheBatchAndStopsTheStore() {
         boolean found = false;
         for (int bytes : new int[] {700, WriteRequest.LARGE + 5000}) {
             SimulatedDirectory directory = new SimulatedDirectory();
@@ -127,7 +127,7 @@ class BatchFailureTest {
             putAll(store, 1);
             store.apply(batch(bytes, 2), OS);
             putAll(store, 3);
-            gates.fail(Act.FORCE, GateDirectory::segment, new IOException("Input/output error"));
+            gates.fail(FileOp.FORCE, GateDirectory::segment, new IOException("Input/output error"));
             assertThrows(StoreFailedException.class, () -> store.apply(batch(bytes, 4)));
             assertFalse(shows(store, 3, bytes, 4));
             assertThrows(StoreFailedException.class, () -> store.apply(batch(bytes, 4), OS));
@@ -149,7 +149,7 @@ class BatchFailureTest {
 
     /** Where the disk ends, there is all of a batch or nothing, and the store lives on. */
     @Test
-    void aFullDiskRefusesABatchAsAWhole() throws IOException {
+    void fullDiskRejectsTheWholeBatch() throws IOException {
         int refused = 0;
         for (int bytes : new int[] {2000, WriteRequest.LARGE + 5000}) {
             for (long room = 0; room < 2L * bytes; room += 1 + bytes / 23) {
@@ -185,7 +185,7 @@ class BatchFailureTest {
      * A full store can be emptied by batches too, and one that was taken along by puts that failed is tried once more.
      */
     @Test
-    void aBatchOfDeletesMayUseTheReserve() throws Exception {
+    void batchOfDeletesMayUseTheReserve() throws Exception {
         SimulatedDirectory disk = new SimulatedDirectory();
         try (Stave filled = Engine.open(disk, OPTIONS, true)) {
             putAll(filled, 1);
@@ -206,7 +206,7 @@ class BatchFailureTest {
         assertEquals(KEYS - 3, store.stats().keys());
         directory.usable(-1);
         putAll(store, 3);
-        GateDirectory.Gate gate = directory.hold(Act.WRITE, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.WRITE, GateDirectory::segment);
         Background<Long> leader = Background.run(() -> store.put("leader".getBytes(UTF_8), new byte[1]));
         gate.awaitArrivals(1);
         Background<Long> put = Background.run(() -> store.put("put".getBytes(UTF_8), new byte[100]));
@@ -231,7 +231,7 @@ class BatchFailureTest {
 
     /** Its key may have been read, its conditions judged: the future says what became of it. */
     @Test
-    void theFutureOfABatchFailsWithIt() {
+    void failedBatchFailsItsFuture() {
         GateDirectory directory = new GateDirectory(new SimulatedDirectory());
         Stave store = Engine.open(directory, OPTIONS, true);
         putAll(store, 1);

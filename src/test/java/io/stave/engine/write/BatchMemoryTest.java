@@ -32,7 +32,7 @@ class BatchMemoryTest {
     Path path;
 
     @Test
-    void aBatchThatThereIsNoMemoryForLeavesTheStoreAsItWas() throws Exception {
+    void outOfMemoryForABatchLeavesStoreUnchanged() throws Exception {
         Process child = new ProcessBuilder(List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx64m",

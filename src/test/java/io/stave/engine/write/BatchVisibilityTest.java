@@ -14,10 +14,10 @@ import io.stave.Durability;
 import io.stave.Entry;
 import io.stave.MergePolicy;
 import io.stave.Options;
-import io.stave.Proof;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StoreFailedException;
+import io.stave.TestDepth;
 import io.stave.engine.Engine;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.manifest.StoreSecret;
@@ -26,7 +26,7 @@ import io.stave.engine.keydir.Fingerprint;
 import io.stave.engine.keydir.KeyHash;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Readers that see one write of a batch see all of them (I5), and none of them waits (I11). */
+/** Tests that a reader that sees one write of a batch sees all of them (I5), and that readers never block (I11). */
 @ExtendWith(QuietLog.class)
 class BatchVisibilityTest {
 
@@ -154,7 +154,7 @@ class BatchVisibilityTest {
         AtomicBoolean held = new AtomicBoolean();
         GateDirectory.Gate gate = new GateDirectory.Gate();
         GateDirectory.Rule unused = directory.rule((act, name, position, length) -> {
-            if (act == Act.ALLOCATE && forTheKeydir() && held.compareAndSet(false, true)) {
+            if (act == FileOp.ALLOCATE && forTheKeydir() && held.compareAndSet(false, true)) {
                 gate.pass();
             }
         });
@@ -171,9 +171,9 @@ class BatchVisibilityTest {
     }
 
     @Test
-    void readersSeeAllOfABatchThatIsHalfCarriedOver() throws Exception {
+    void halfPublishedBatchIsFullyVisible() throws Exception {
         putOldKeys();
-        GateDirectory.Gate gate = directory.hold(Act.ALLOCATE, name -> forTheKeydir());
+        GateDirectory.Gate gate = directory.hold(FileOp.ALLOCATE, name -> forTheKeydir());
         Background<BatchResult> applying = applyAndHoldHalfWay(change(), gate);
         assertChanged();
         Background<Long> conditional = Background.run(() -> store.putIfAbsent(key(1), value(1, 3)));
@@ -192,7 +192,7 @@ class BatchVisibilityTest {
 
     /** A merge goes by the keydir, which it swings, and not by what lies over it. */
     @Test
-    void aMergeMayRunWhileABatchIsHalfCarriedOver() throws Exception {
+    void mergeMayRunWhileABatchIsHalfPublished() throws Exception {
         putOldKeys();
         for (int i = 0; i < 40; i++) {
             store.put(key(7), value(7, 1));
@@ -223,7 +223,7 @@ class BatchVisibilityTest {
      * all the same.
      */
     @Test
-    void aSnapshotSeesWhatABatchReplacesThoughItIsMergedAwayMeanwhile() throws Exception {
+    void snapshotSeesReplacedValuesDespiteConcurrentMerge() throws Exception {
         putOldKeys();
         store.put(key(0), value(0, 1));
         close();
@@ -256,11 +256,11 @@ class BatchVisibilityTest {
 
     /** The store stops, and shows all of the batch: it is on the disk, and so the next open finds it. */
     @Test
-    void aBatchThatTheKeydirHasNoMemoryForIsSeenWhole() throws Exception {
+    void batchIsFullyVisibleIfKeydirRunsOutOfMemory() throws Exception {
         putOldKeys();
         AtomicInteger asked = new AtomicInteger();
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
-            if (act == Act.ALLOCATE && forTheKeydir()) {
+            if (act == FileOp.ALLOCATE && forTheKeydir()) {
                 asked.incrementAndGet();
                 throw new IOException("no memory");
             }
@@ -279,7 +279,7 @@ class BatchVisibilityTest {
 
     /** A batch of one record is a plain write, and a plain group needs no overlay. */
     @Test
-    void nothingLiesOverTheKeydirAfterwards() {
+    void overlayIsRemovedAfterPublishing() {
         store.apply(new Batch().put(key(1), value(1, 1)).put(key(2), value(2, 1)));
         store.put(key(1), value(1, 2));
         store.delete(key(2));
@@ -294,7 +294,7 @@ class BatchVisibilityTest {
         int keys = 24;
         AtomicInteger batches = new AtomicInteger();
         AtomicInteger rounds = new AtomicInteger();
-        int many = Proof.of(500, 3_000, 300_000);
+        int many = TestDepth.of(500, 3_000, 300_000);
         BooleanSupplier enough = () -> batches.get() > many && rounds.get() > many;
         List<Background<Boolean>> threads = new ArrayList<>();
         for (int t = 0; t < 2; t++) {
@@ -358,7 +358,7 @@ class BatchVisibilityTest {
      * whole sum.
      */
     @Test
-    void transfersKeepTheSum() throws Exception {
+    void concurrentTransfersPreserveTheTotal() throws Exception {
         int accounts = 6;
         int each = 1000;
         for (int i = 0; i < accounts; i++) {

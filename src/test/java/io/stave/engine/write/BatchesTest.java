@@ -23,7 +23,7 @@ import io.stave.engine.io.RealDirectory;
 import io.stave.engine.log.GroupRecords;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a batch does to a store, one call at a time. */
+/** Tests the semantics of batches without concurrency. */
 class BatchesTest {
 
     private static final Options OPTIONS = Options.defaults().mergePolicy(MergePolicy.manual());
@@ -93,7 +93,7 @@ class BatchesTest {
     }
 
     @Test
-    void allWritesAreAppliedWithVersionsThatFollowEachOther() throws Exception {
+    void writesGetConsecutiveVersions() throws Exception {
         store.put(key(2), value(9));
         long last = store.put(key(3), value(9));
         BatchResult result = store.apply(puts(0, 3).delete(key(3)));
@@ -111,7 +111,7 @@ class BatchesTest {
     }
 
     @Test
-    void theLastOfSeveralWritesToOneKeyStays() throws Exception {
+    void lastWriteToAKeyWins() throws Exception {
         BatchResult result = store.apply(new Batch()
                 .put(key(1), value(1))
                 .put(key(2), value(1))
@@ -129,7 +129,7 @@ class BatchesTest {
 
     /** It stands in for the versions of the batch, and whoever reads the log finds the whole of it. */
     @Test
-    void aDeleteOfAnAbsentKeyHasAVersionToo() {
+    void deleteOfAbsentKeyAlsoGetsAVersion() {
         BatchResult result = store.apply(new Batch().delete(key(1)).put(key(2), value(2)));
         assertTrue(result.applied());
         assertEquals(2, result.count());
@@ -138,7 +138,7 @@ class BatchesTest {
     }
 
     @Test
-    void aBatchCanBeAppliedAgainAndToAnotherStore(@TempDir Path elsewhere) {
+    void batchCanBeAppliedAgainAndToAnotherStore(@TempDir Path elsewhere) {
         Batch batch = puts(0, 5).delete(key(9));
         BatchResult first = store.apply(batch);
         BatchResult second = store.apply(batch);
@@ -195,7 +195,7 @@ class BatchesTest {
     }
 
     @Test
-    void conditionsAloneTellWhetherTheyHold() {
+    void conditionOnlyBatchReportsWhetherTheyHold() {
         long version = store.put(key(1), value(1));
         long segments = store.stats().segments().stream()
                 .mapToLong(SegmentStats::length)
@@ -211,30 +211,30 @@ class BatchesTest {
     }
 
     @Test
-    void anEmptyBatchDoesNothing() throws Exception {
+    void emptyBatchDoesNothing() throws Exception {
         store.put(key(1), value(1), OS);
-        int forces = directory.count(Act.FORCE, name -> true);
+        int forces = directory.count(FileOp.FORCE, name -> true);
         BatchResult nothing = new BatchResult(true, BatchResult.NONE, Stave.NO_VERSION, 0);
         assertEquals(nothing, store.apply(new Batch()));
         assertEquals(nothing, store.applyAsync(new Batch()).get(10, TimeUnit.MINUTES));
-        assertEquals(forces, directory.count(Act.FORCE, name -> true));
+        assertEquals(forces, directory.count(FileOp.FORCE, name -> true));
         store.close();
         assertThrows(StoreClosedException.class, () -> store.apply(new Batch()));
         assertThrows(StoreClosedException.class, () -> store.applyAsync(puts(0, 1)));
     }
 
     @Test
-    void theDurabilityIsThatOfTheBatch() {
+    void batchUsesItsOwnDurability() {
         store.put(key(0), value(0));
-        int forces = directory.count(Act.FORCE, GateDirectory::segment);
+        int forces = directory.count(FileOp.FORCE, GateDirectory::segment);
         assertTrue(store.apply(puts(0, 100), OS).applied());
-        assertEquals(forces, directory.count(Act.FORCE, GateDirectory::segment));
+        assertEquals(forces, directory.count(FileOp.FORCE, GateDirectory::segment));
         assertTrue(store.apply(puts(0, 100)).applied());
-        assertEquals(forces + 1, directory.count(Act.FORCE, GateDirectory::segment), "one force for all");
+        assertEquals(forces + 1, directory.count(FileOp.FORCE, GateDirectory::segment), "one force for all");
     }
 
     @Test
-    void oneAppendCarriesABatchOfAnyLength() throws Exception {
+    void batchOfAnyLengthIsOneAppend() throws Exception {
         reopen(OPTIONS.segmentLength(1 << 20)); // too short for zeros ahead, which would be writes too
         store.put(key(0), value(0));
         for (int length : new int[] {10, 2000, 40_000}) {
@@ -242,9 +242,9 @@ class BatchesTest {
             for (int i = 0; i < 20; i++) {
                 batch.put(key(i), filled(length, i));
             }
-            int writes = directory.count(Act.WRITE, GateDirectory::segment);
+            int writes = directory.count(FileOp.WRITE, GateDirectory::segment);
             BatchResult result = store.apply(batch);
-            assertEquals(writes + 1, directory.count(Act.WRITE, GateDirectory::segment));
+            assertEquals(writes + 1, directory.count(FileOp.WRITE, GateDirectory::segment));
             for (int i = 0; i < 20; i++) {
                 assertArrayEquals(filled(length, i), store.get(key(i)));
                 assertEquals(result.version(i), store.getEntry(key(i)).version());
@@ -254,7 +254,7 @@ class BatchesTest {
 
     /** At the lengths where a batch becomes a group of its own, and where that no longer fits into a usual buffer. */
     @Test
-    void lengthsAroundTheBordersAreAllTheSameToTheCaller() throws Exception {
+    void batchesAroundSizeThresholdsBehaveTheSame() throws Exception {
         int overhead = 2 * (20 + key(1).length);
         for (int border :
                 new int[] {WriteRequest.LARGE, GroupRecords.CAPACITY - GroupRecords.FIRST, GroupRecords.CAPACITY}) {
@@ -275,7 +275,7 @@ class BatchesTest {
     }
 
     @Test
-    void aBatchLongerThanASegmentGetsASegmentOfItsOwn() throws Exception {
+    void oversizedBatchGetsItsOwnSegment() throws Exception {
         Options shortSegments = OPTIONS.segmentLength(4096);
         reopen(shortSegments);
         for (int length : new int[] {300, 30_000}) {
@@ -307,7 +307,7 @@ class BatchesTest {
     }
 
     @Test
-    void theLongestBatchIsAppliedWhole() throws Exception {
+    void maximumSizeBatchIsFullyApplied() throws Exception {
         Batch batch = new Batch();
         byte[] value = filled(8 << 20, 1);
         int puts = 0;
@@ -330,7 +330,7 @@ class BatchesTest {
     }
 
     @Test
-    void aBatchOfVeryManyRecordsIsAppliedWhole() throws Exception {
+    void batchOfVeryManyRecordsIsFullyApplied() throws Exception {
         int count = 200_000;
         Batch batch = new Batch();
         for (int i = 0; i < count; i++) {
@@ -350,7 +350,7 @@ class BatchesTest {
 
     /** What a batch leaves in the figures is what its writes would leave one by one. */
     @Test
-    void figuresAreThoseOfTheWritesOneByOne(@TempDir Path elsewhere) {
+    void statsMatchThoseOfIndividualWrites(@TempDir Path elsewhere) {
         try (Stave other = Stave.open(elsewhere)) {
             for (int i = 0; i < 30; i++) {
                 store.put(key(i), filled(50, i));
@@ -377,7 +377,7 @@ class BatchesTest {
 
     /** Batches take turns with the memory that they are copied to. */
     @Test
-    void noBatchShowsThroughAShorterOne() {
+    void reusedBufferLeaksNoDataOfAnEarlierBatch() {
         int[] lengths = {4000, 300, 3000, 10_000, 301, 299, 2000};
         for (int round = 0; round < lengths.length; round++) {
             Batch batch = new Batch();

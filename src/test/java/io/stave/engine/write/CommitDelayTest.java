@@ -6,7 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.engine.common.NanoClock;
 import org.junit.jupiter.api.Test;
 
-/** A group waits for those who are likely to come back, never for long, and not for those who do not come. */
+/**
+ * Tests the group commit delay: a group waits briefly for writers that are likely to return, and stops waiting if they
+ * do not.
+ */
 class CommitDelayTest {
 
     private static final long FORCE = 200_000;
@@ -55,14 +58,14 @@ class CommitDelayTest {
     }
 
     @Test
-    void theGroupGoesAsSoonAsAllHaveComeBack() {
+    void waitEndsOnceAllWritersHaveReturned() {
         groupEnds(5);
         coming = 5;
         assertEquals(5, pausesOfNextGroup());
     }
 
     @Test
-    void thoseWhoGatheredMeanwhileCountToo() {
+    void writersThatJoinedMeanwhileAreCounted() {
         commitDelay.joined();
         commitDelay.joined();
         groupEnds(3);
@@ -71,7 +74,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void aSingleWriterNeverWaits() {
+    void singleWriterNeverWaits() {
         for (int i = 0; i < 100; i++) {
             groupEnds(1);
             commitDelay.joined();
@@ -81,13 +84,13 @@ class CommitDelayTest {
     }
 
     @Test
-    void theWaitEndsAfterHalfAForce() {
+    void waitEndsAfterHalfTheFsyncTime() {
         groupEnds(5);
         assertEquals(FORCE / 2 / PAUSE, pausesOfNextGroup());
     }
 
     @Test
-    void aForceThatHangsMakesNoLongWait() {
+    void waitIsCappedAfterAVerySlowFsync() {
         for (int i = 0; i < 3; i++) {
             commitDelay.forced(30_000_000_000L);
         }
@@ -97,7 +100,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void nobodyWaitsBehindAGroupWithoutAForce() {
+    void noWaitAfterAGroupWithoutFsync() {
         groupEnds(5);
         commitDelay.forced(0);
         coming = 5;
@@ -105,7 +108,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void waitingInVainIsLeftOutMoreAndMoreOften() {
+    void fruitlessWaitsBackOff() {
         int waits = 0;
         for (int i = 0; i < 1_000; i++) {
             groupEnds(5);
@@ -115,7 +118,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void whoIsWaitedForAgainIsNoticed() {
+    void waitingResumesWhenWritersReturnAgain() {
         for (int i = 0; i < 1_000; i++) {
             groupEnds(5);
             commitDelay.await();
@@ -135,7 +138,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void mostComingBackIsEnough() {
+    void waitingContinuesIfMostWritersReturn() {
         for (int i = 0; i < 100; i++) {
             groupEnds(4);
             coming = 3;

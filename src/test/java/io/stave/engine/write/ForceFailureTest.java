@@ -21,7 +21,7 @@ import io.stave.engine.format.segment.RecordFormat;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +40,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The first failed force stops the store (I8): nobody is acknowledged, reads go on, and only a reopen heals it. */
+/**
+ * Tests that the first failed fsync stops the store (I8): no write is acknowledged, reads continue, and only a reopen
+ * recovers.
+ */
 @ExtendWith(QuietLog.class)
 class ForceFailureTest {
 
@@ -74,7 +77,7 @@ class ForceFailureTest {
     }
 
     private void failForces(Predicate<String> names) {
-        directory.fail(Act.FORCE, names, cause);
+        directory.fail(FileOp.FORCE, names, cause);
     }
 
     /** Every kind of write is refused, with the cause of the first failure, and every read answered. */
@@ -122,7 +125,7 @@ class ForceFailureTest {
     }
 
     @Test
-    void aFailedForceStopsTheStore() throws Exception {
+    void failedFsyncStopsTheStore() throws Exception {
         failForces(GateDirectory::segment);
         StoreFailedException failure = assertThrows(StoreFailedException.class, () -> store.put(OTHER, LOST));
         assertSame(cause, root(failure));
@@ -132,20 +135,20 @@ class ForceFailureTest {
 
     /** The next force would succeed, while the data is gone. */
     @Test
-    void aForceIsNeverTriedAgain() throws Exception {
-        GateDirectory.Rule rule = directory.fail(Act.FORCE, GateDirectory::segment, cause);
+    void failedFsyncIsNeverRetried() throws Exception {
+        GateDirectory.Rule rule = directory.fail(FileOp.FORCE, GateDirectory::segment, cause);
         assertThrows(StoreFailedException.class, () -> store.put(OTHER, LOST));
         directory.remove(rule);
-        int forces = directory.count(Act.FORCE, name -> true);
+        int forces = directory.count(FileOp.FORCE, name -> true);
         assertStopped();
         close();
-        assertEquals(forces, directory.count(Act.FORCE, name -> true));
+        assertEquals(forces, directory.count(FileOp.FORCE, name -> true));
         open(Options.defaults().mergePolicy(MergePolicy.manual()));
     }
 
     @Test
-    void nobodyIsAcknowledgedWhoseForceFailed() throws Exception {
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, GateDirectory::segment);
+    void noWriteIsAcknowledgedIfItsFsyncFailed() throws Exception {
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         failForces(GateDirectory::segment);
         Background<Long> leader = Background.run(() -> store.put(OTHER, LOST));
         gate.awaitArrivals(1);
@@ -170,7 +173,7 @@ class ForceFailureTest {
     }
 
     @Test
-    void theFailedForceOfAnIntervalStopsTheStore() throws Exception {
+    void failedIntervalFsyncStopsTheStore() throws Exception {
         failForces(GateDirectory::segment);
         store.put(KEY, VALUE, WriteOptions.defaults().durability(Durability.interval(Duration.ofMillis(1))));
         Background.await(this::refusesWrites);
@@ -181,7 +184,7 @@ class ForceFailureTest {
 
     /** Nothing is written any more when a force in the background fails, so only the close is left to report it. */
     @Test
-    void closeReportsAFailedForceThatNoCallHasMet() throws Exception {
+    void closeReportsAnUnobservedFsyncFailure() throws Exception {
         for (Durability later : List.of(Durability.interval(Duration.ofMillis(1)), Durability.OS)) {
             store.put(KEY, VALUE); // so that there is a segment
             failForces(GateDirectory::segment);
@@ -194,14 +197,14 @@ class ForceFailureTest {
 
     /** The same with a sync marker that was appended without a call. */
     @Test
-    void closeReportsAMarkerThatCouldNotBeUndone() throws Exception {
+    void closeReportsFailedUndoOfASyncMarker() throws Exception {
         close();
         AtomicBoolean torn = new AtomicBoolean();
         directory = new GateDirectory(RealDirectory.create(path));
         directory.rule((act, name, position, length) -> {
             if (GateDirectory.segment(name)) {
-                torn.compareAndSet(false, act == Act.WRITE && length == RecordFormat.SYNC_MARKER_LENGTH);
-                if (torn.get() && (act == Act.WRITE || act == Act.OPEN)) {
+                torn.compareAndSet(false, act == FileOp.WRITE && length == RecordFormat.SYNC_MARKER_LENGTH);
+                if (torn.get() && (act == FileOp.WRITE || act == FileOp.OPEN)) {
                     throw cause;
                 }
             }
@@ -222,7 +225,7 @@ class ForceFailureTest {
     }
 
     @Test
-    void aFailedForceInTheBackgroundStopsTheStore() throws Exception {
+    void failedBackgroundFsyncStopsTheStore() throws Exception {
         close();
         open(Options.defaults()
                 .mergePolicy(MergePolicy.manual())
@@ -245,7 +248,7 @@ class ForceFailureTest {
     }
 
     @Test
-    void aManifestThatCannotBeForcedStopsTheStore() throws Exception {
+    void failedManifestFsyncStopsTheStore() throws Exception {
         failForces(name -> name.startsWith("MANIFEST"));
         assertThrows(StoreFailedException.class, this::rollBySize);
         assertThrows(StoreFailedException.class, () -> store.put(OTHER, VALUE));
@@ -254,8 +257,8 @@ class ForceFailureTest {
     }
 
     @Test
-    void aDirectoryThatCannotBeForcedStopsTheStore() throws Exception {
-        directory.fail(Act.FORCE_NAMES, name -> true, cause);
+    void failedDirectoryFsyncStopsTheStore() throws Exception {
+        directory.fail(FileOp.FORCE_NAMES, name -> true, cause);
         assertThrows(StoreFailedException.class, this::rollBySize);
         assertThrows(StoreFailedException.class, () -> store.put(OTHER, VALUE));
         assertArrayEquals(VALUE, store.get(KEY));
@@ -271,7 +274,7 @@ class ForceFailureTest {
     }
 
     @Test
-    void closingAfterwardsFreesEverythingAndDoesNotForce() throws Exception {
+    void closeAfterFailureFreesEverythingWithoutFsync() throws Exception {
         failForces(GateDirectory::segment);
         assertThrows(StoreFailedException.class, () -> store.put(OTHER, LOST));
         close();
@@ -281,7 +284,7 @@ class ForceFailureTest {
     }
 
     @Test
-    void aForceThatFailsInCloseIsToldAndTheStoreIsClosed() throws Exception {
+    void failedFsyncInCloseIsThrownAndStoreIsClosed() throws Exception {
         store.put(OTHER, LOST, OS);
         failForces(GateDirectory::segment);
         assertThrows(StoreFailedException.class, () -> store.close());

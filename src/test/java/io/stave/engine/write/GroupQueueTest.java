@@ -12,7 +12,7 @@ import io.stave.engine.log.GroupRecords;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** The memory of large batches: kept for the next one, but never while its batch may need it again. */
+/** Tests that the buffer of a large batch is reused, but never while the batch may still need it. */
 class GroupQueueTest {
 
     private static final int LENGTH = 300_000;
@@ -40,7 +40,7 @@ class GroupQueueTest {
     }
 
     @Test
-    void memoryOfALargeRequestServesTheNext() {
+    void bufferOfALargeRequestIsReused() {
         GroupRecords records = commit(groups.addLarge(large()), false);
         assertEquals(0, records.count());
         GroupRecords next = large();
@@ -49,7 +49,7 @@ class GroupQueueTest {
     }
 
     @Test
-    void aLargeRequestThatHasFailedKeepsItToTryAgain() {
+    void failedLargeRequestKeepsItsBufferForRetry() {
         GroupRecords records = commit(groups.addLarge(large()), true);
         assertEquals(1, records.count());
         assertNotSame(records.buffer(), large().buffer());
@@ -57,7 +57,7 @@ class GroupQueueTest {
 
     /** Or a store that is full of waiting writes could not even fail them when there is no memory. */
     @Test
-    void aLeaderFindsMemoryForTheNextGroupWhoeverTookSome() {
+    void leaderAlwaysHasABufferForTheNextGroup() {
         assertNull(groups.spare());
         WriteGroup first = groups.groupFor(LENGTH);
         first.records.reserve(900_100, 1);

@@ -16,7 +16,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -28,7 +28,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Interrupting a caller never harms the store: the call is carried through, and the flag is kept (I13). */
+/**
+ * Tests that interrupting a caller never harms the store: the call completes and the interrupt flag is preserved (I13).
+ */
 class InterruptedCallersTest {
 
     private static final Options SMALL =
@@ -67,7 +69,7 @@ class InterruptedCallersTest {
     }
 
     @Test
-    void everyCallIsCarriedThrough() throws Exception {
+    void everyCallCompletesOnAnInterruptedThread() throws Exception {
         for (int i = 0; i < 60; i++) {
             int number = i;
             long version = interrupted(() -> store.put(key(number), new byte[300]));
@@ -110,9 +112,9 @@ class InterruptedCallersTest {
 
     /** Interrupted in the middle of a force, of a wait for one, and of a wait for room. */
     @Test
-    void aWriterThatIsInterruptedWhileItWaitsLearnsWhatBecameOfItsWrite() throws Exception {
+    void writerInterruptedWhileWaitingGetsItsResult() throws Exception {
         store.put(KEY, VALUE);
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         List<Background<Long>> writers = new ArrayList<>();
         for (int i = 0; i < 12; i++) {
             byte[] value = new byte[1000];
@@ -138,7 +140,7 @@ class InterruptedCallersTest {
     }
 
     @Test
-    void interruptsAtAnyTimeHarmNobody() throws Exception {
+    void randomInterruptsAreHarmless() throws Exception {
         AtomicBoolean stop = new AtomicBoolean();
         List<Background<Boolean>> callers = new ArrayList<>();
         for (int t = 0; t < 3; t++) {

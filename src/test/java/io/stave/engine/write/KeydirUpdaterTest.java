@@ -34,7 +34,7 @@ import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Who wins when a merge or a sweep and a writer want the same slot of the keydir (I7). */
+/** Tests races for one keydir slot between a writer and a merge or sweep (I7). */
 class KeydirUpdaterTest {
 
     private static final Key KEY = KeyBytes.of(new byte[] {1});
@@ -73,7 +73,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void aMergeMovesAKeyThatStandsWhereItWas() {
+    void mergeRepointsAnUnchangedKey() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, null);
         keydirUpdater.move(HIGH, LOW, KEY, find(), copy, 640);
         assertEquals(640, find().offset);
@@ -82,7 +82,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void aMergeLosesAgainstAWriteThatCameFirst() {
+    void mergeLosesToAnEarlierWrite() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, null);
         Location seen = find();
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, RecordFormat.NO_EXPIRY, null);
@@ -94,7 +94,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void aMergeLosesAgainstADelete() {
+    void mergeLosesToADelete() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, null);
         Location seen = find();
         keydirUpdater.delete(HIGH, LOW, KEY, first, 30);
@@ -103,7 +103,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void aSweepLosesAgainstAWriteThatCameFirst() {
+    void sweepLosesToAnEarlierWrite() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, 5, null);
         Location seen = find();
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, RecordFormat.NO_EXPIRY, null);
@@ -117,7 +117,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void aBlobIsGivenUpWithTheKeyThatReferredToIt() {
+    void blobIsReleasedWithItsKey() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, blob(7));
         assertEquals(Location.BLOB, find().flags);
         assertFalse(blobs.anyUnreferenced());
@@ -130,7 +130,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void aBlobThatTheNextRecordRefersToAsWellLivesOn() {
+    void blobSharedWithTheNextRecordIsKept() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, blob(7));
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, 5, blob(7));
         assertEquals(Location.BLOB | Location.EXPIRY, find().flags);
@@ -140,7 +140,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void aMergeTakesTheReferenceToABlobAlong() {
+    void mergeMovesTheBlobReference() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, blob(7));
         keydirUpdater.move(HIGH, LOW, KEY, find(), copy, 640);
         assertEquals(Location.BLOB, find().flags);
@@ -150,7 +150,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void aMergeThatComesTooLateKeepsNoBlob() {
+    void lostMergeRaceDoesNotRetainTheBlob() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, blob(7));
         Location seen = find();
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, RecordFormat.NO_EXPIRY, null);

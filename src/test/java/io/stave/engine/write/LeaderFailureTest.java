@@ -14,7 +14,7 @@ import io.stave.engine.StoreComponents;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.QuietLog;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
@@ -22,9 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Whatever breaks the leader where nothing is expected to break, everybody who waits is told, and the store stops (I8).
- */
+/** Tests that an unexpected error in the commit leader fails all waiting writers and stops the store (I8). */
 @ExtendWith(QuietLog.class)
 class LeaderFailureTest {
 
@@ -37,11 +35,11 @@ class LeaderFailureTest {
     Path path;
 
     @Test
-    void everybodyWhoWaitsIsToldWhenTheLeaderBreaks() throws Exception {
+    void leaderFailureIsReportedToAllWaiters() throws Exception {
         GateDirectory directory = new GateDirectory(RealDirectory.create(path));
         Stave store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), false);
         store.put(new byte[] {0}, new byte[10]);
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         Background<Long> first = Background.run(() -> store.put(KEY, new byte[10]));
         gate.awaitArrivals(1);
         Background<Long> next =

@@ -16,7 +16,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Conditions see the writes on their way, in the group that is being forced and in the one that gathers behind it, and
- * an answer that rests on one is given only when that one is durable (I2).
+ * Tests that conditions see pending writes, both in the group being synced and in the next one, and that a result that
+ * depends on such a write is returned only once it is durable (I2).
  */
 class PendingConditionsTest {
 
@@ -68,7 +68,7 @@ class PendingConditionsTest {
 
     /** Runs the call and waits until its force is held. */
     private Background<Long> committing(Call call) throws InterruptedException {
-        gate = directory.hold(Act.FORCE, GateDirectory::segment);
+        gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         Background<Long> running = Background.run(call::run);
         gate.awaitArrivals(1);
         return running;
@@ -86,7 +86,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void aRefusalWaitsForTheWriteBeingForced() throws Exception {
+    void rejectionWaitsForTheWriteBeingSynced() throws Exception {
         Background<Long> put = committing(() -> store.put(KEY, value(1)));
         Background<Long> absent = waiting(() -> store.putIfAbsent(KEY, value(2)));
         Background<Long> stale = waiting(() -> store.compareAndSet(KEY, 1, value(3)));
@@ -100,7 +100,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void aRefusalWaitsForTheWriteThatGathers() throws Exception {
+    void rejectionWaitsForTheQueuedWrite() throws Exception {
         Background<Long> first = committing(() -> store.put(OTHER, value(0)));
         Background<Long> put = waiting(() -> store.put(KEY, value(1)));
         Background<Long> absent = waiting(() -> store.putIfAbsent(KEY, value(2)));
@@ -113,7 +113,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void absentWaitsForTheDeleteThatCausedIt() throws Exception {
+    void absentResultWaitsForThePendingDelete() throws Exception {
         long version = store.put(KEY, value(1));
         Background<Long> delete = committing(() -> store.delete(KEY));
         Background<Long> again = waiting(() -> store.delete(KEY));
@@ -131,7 +131,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void conditionsHoldOnWhatIsBeingForced() throws Exception {
+    void conditionsSeeTheWriteBeingSynced() throws Exception {
         long version = store.put(KEY, value(1));
         Background<Long> second = committing(() -> store.put(KEY, value(2)));
         Background<Long> third = waiting(() -> store.compareAndSet(KEY, version + 1, value(3)));
@@ -149,7 +149,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void putIfAbsentHoldsOnADeleteThatIsBeingForced() throws Exception {
+    void putIfAbsentSeesTheDeleteBeingSynced() throws Exception {
         store.put(KEY, value(1));
         Background<Long> delete = committing(() -> store.delete(KEY));
         Background<Long> absent = waiting(() -> store.putIfAbsent(KEY, value(2)));
@@ -161,7 +161,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void theVersionBeforeThePendingOneIsRefused() throws Exception {
+    void versionSupersededByPendingWriteIsRejected() throws Exception {
         long version = store.put(KEY, value(1));
         Background<Long> put = committing(() -> store.put(KEY, value(2)));
         Background<Long> stale = waiting(() -> store.compareAndSet(KEY, version, value(3)));
@@ -172,7 +172,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void otherKeysAreAnsweredAtOnce() throws Exception {
+    void conditionsOnOtherKeysDoNotWait() throws Exception {
         long version = store.put(OTHER, value(1));
         Background<Long> put = committing(() -> store.put(KEY, value(1)));
         assertEquals(0, store.putIfAbsent(OTHER, value(2)));
@@ -185,7 +185,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void whatIsNotPendingIsDecidedByTheKeydir() {
+    void keydirDecidesIfNoWriteIsPending() {
         assertEquals(0, store.delete(KEY));
         assertEquals(0, store.delete(KEY, 5));
         assertEquals(0, store.delete(KEY, Stave.NO_VERSION));
@@ -204,11 +204,11 @@ class PendingConditionsTest {
 
     /** A version is read before the lock is taken; if the key moves in between the writer looks again. */
     @Test
-    void aKeyThatIsMergedOrWrittenWhileItsVersionIsReadIsLookedAtAgain() throws Exception {
+    void versionIsReadAgainAfterConcurrentMergeOrWrite() throws Exception {
         long version = store.put(KEY, value(1), OS);
         store.put(OTHER, value(1), OS);
         store.put(OTHER, value(2), OS);
-        GateDirectory.Gate reading = directory.hold(Act.TOUCH, GateDirectory::segment);
+        GateDirectory.Gate reading = directory.hold(FileOp.TOUCH, GateDirectory::segment);
         Background<Long> change = Background.run(() -> store.compareAndSet(KEY, version, value(2)));
         Background<Long> late = Background.run(() -> store.compareAndSet(OTHER, version + 2, value(3)));
         reading.awaitArrivals(2);

@@ -15,7 +15,7 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.TestClock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Writes on their way may expire before they arrive; conditions know (I2). */
+/** Tests that conditions account for pending writes that expire before they are published (I2). */
 class PendingExpiryTest {
 
     private static final byte[] KEY = "key".getBytes(UTF_8);
@@ -66,7 +66,7 @@ class PendingExpiryTest {
 
     /** Runs the call and waits until its force is held. */
     private Background<Long> committing(Call call) throws InterruptedException {
-        gate = directory.hold(Act.FORCE, GateDirectory::segment);
+        gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         Background<Long> running = Background.run(call::run);
         gate.awaitArrivals(1);
         return running;
@@ -79,7 +79,7 @@ class PendingExpiryTest {
     }
 
     @Test
-    void anAbsentKeyIsPutOverAPendingValueThatHasExpired() throws Exception {
+    void putIfAbsentSucceedsOverExpiredPendingValue() throws Exception {
         Background<Long> put = committing(() -> store.put(KEY, VALUE, SECOND));
         Background<Long> early = waiting(() -> store.putIfAbsent(KEY, NEXT));
         clock.advance(1000);
@@ -92,7 +92,7 @@ class PendingExpiryTest {
     }
 
     @Test
-    void theVersionOfAPendingValueThatHasExpiredMatchesNothing() throws Exception {
+    void versionOfExpiredPendingValueDoesNotMatch() throws Exception {
         long before = store.put(KEY, VALUE);
         Background<Long> put = committing(() -> store.put(KEY, VALUE, SECOND));
         clock.advance(1000);
@@ -108,7 +108,7 @@ class PendingExpiryTest {
     }
 
     @Test
-    void aDeleteRemovesAPendingValueThatHasExpired() throws Exception {
+    void deleteRemovesExpiredPendingValue() throws Exception {
         Background<Long> put = committing(() -> store.put(KEY, VALUE, SECOND));
         clock.advance(1000);
         Background<Long> delete = waiting(() -> store.delete(KEY));
@@ -139,9 +139,9 @@ class PendingExpiryTest {
 
     /** The expiry of a record is read before the lock is taken: nobody waits for it (I11). */
     @Test
-    void aDeleteThatReadsARecordHoldsNobodyUp() throws Exception {
+    void deleteReadingARecordBlocksNoOtherWriter() throws Exception {
         store.put(KEY, VALUE, SECOND);
-        GateDirectory.Gate reading = directory.hold(Act.TOUCH, GateDirectory::segment);
+        GateDirectory.Gate reading = directory.hold(FileOp.TOUCH, GateDirectory::segment);
         Background<Long> delete = Background.run(() -> store.delete(KEY));
         reading.awaitArrivals(1);
         Background<Long> async = Background.run(() -> store.deleteAsync(KEY).join());
@@ -154,9 +154,9 @@ class PendingExpiryTest {
 
     /** The record was read, and then another took its place: it is read again. */
     @Test
-    void aDeleteJudgesTheRecordThatIsThereInTheEnd() throws Exception {
+    void deleteEvaluatesAConcurrentlyWrittenRecord() throws Exception {
         store.put(KEY, VALUE, SECOND);
-        GateDirectory.Gate reading = directory.hold(Act.TOUCH, GateDirectory::segment);
+        GateDirectory.Gate reading = directory.hold(FileOp.TOUCH, GateDirectory::segment);
         Background<Long> delete = Background.run(() -> store.delete(KEY));
         reading.awaitArrivals(1);
         clock.advance(1000);

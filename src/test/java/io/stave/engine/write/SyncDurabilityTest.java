@@ -13,12 +13,12 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.WriteOptions;
 import io.stave.engine.Engine;
-import io.stave.engine.Inside;
+import io.stave.engine.StoreInternals;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.log.PeriodicSync;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What is acknowledged and what is visible, and when (I1, I2): the force is held at a gate, and nothing may get past
- * it.
+ * Tests when writes are acknowledged and become visible (I1, I2). The fsync is blocked at a gate, and no write may
+ * overtake it.
  */
 class SyncDurabilityTest {
 
@@ -55,7 +55,7 @@ class SyncDurabilityTest {
     private void open(Options options) throws IOException {
         directory = new GateDirectory(RealDirectory.create(path));
         store = Engine.open(directory, options, false);
-        Inside.periodicSync(store).neverIdle();
+        StoreInternals.periodicSync(store).neverIdle();
     }
 
     @AfterEach
@@ -68,17 +68,17 @@ class SyncDurabilityTest {
     }
 
     private int forces() {
-        return directory.count(Act.FORCE, GateDirectory::segment);
+        return directory.count(FileOp.FORCE, GateDirectory::segment);
     }
 
     /** The segment is there, so that from now on a force is that of a group. */
     private GateDirectory.Gate holdForces() {
         store.put("first".getBytes(UTF_8), value(0));
-        return directory.hold(Act.FORCE, GateDirectory::segment);
+        return directory.hold(FileOp.FORCE, GateDirectory::segment);
     }
 
     @Test
-    void aPutIsNeitherAcknowledgedNorVisibleBeforeItsForce() throws Exception {
+    void putIsNotAcknowledgedOrVisibleBeforeFsync() throws Exception {
         long before = store.put(KEY, value(1));
         GateDirectory.Gate gate = holdForces();
         Background<Long> put = Background.run(() -> store.put(KEY, value(2)));
@@ -93,7 +93,7 @@ class SyncDurabilityTest {
     }
 
     @Test
-    void aNewKeyIsNotVisibleBeforeItsForce() throws Exception {
+    void newKeyIsNotVisibleBeforeFsync() throws Exception {
         GateDirectory.Gate gate = holdForces();
         Background<Long> put = Background.run(() -> store.put(KEY, value(1)));
         gate.awaitArrivals(1);
@@ -107,7 +107,7 @@ class SyncDurabilityTest {
     }
 
     @Test
-    void aDeleteIsNeitherAcknowledgedNorVisibleBeforeItsForce() throws Exception {
+    void deleteIsNotAcknowledgedOrVisibleBeforeFsync() throws Exception {
         store.put(KEY, value(1));
         GateDirectory.Gate gate = holdForces();
         Background<Long> delete = Background.run(() -> store.delete(KEY));
@@ -121,7 +121,7 @@ class SyncDurabilityTest {
     }
 
     @Test
-    void aFutureIsNotCompletedBeforeTheForce() throws Exception {
+    void futureDoesNotCompleteBeforeFsync() throws Exception {
         GateDirectory.Gate gate = holdForces();
         CompletableFuture<Long> put = store.putAsync(KEY, value(1));
         gate.awaitArrivals(1);
@@ -133,7 +133,7 @@ class SyncDurabilityTest {
 
     /** The writers behind a held force gather: one more force is enough for all of them. */
     @Test
-    void writersShareAForce() throws Exception {
+    void concurrentWritersShareOneFsync() throws Exception {
         GateDirectory.Gate gate = holdForces();
         Background<Long> leader = Background.run(() -> store.put(KEY, value(1)));
         gate.awaitArrivals(1);
@@ -160,7 +160,7 @@ class SyncDurabilityTest {
 
     /** A weaker write in the same group waits for the stronger one: the group is published in one go. */
     @Test
-    void aWeakWriteInAGroupThatIsForcedIsPublishedInOrder() throws Exception {
+    void osWriteInASyncedGroupIsPublishedInOrder() throws Exception {
         GateDirectory.Gate gate = holdForces();
         Background<Long> leader = Background.run(() -> store.put(OTHER, value(1)));
         gate.awaitArrivals(1);
@@ -178,7 +178,7 @@ class SyncDurabilityTest {
 
     /** A weak write that comes while a strong one of the same key is forced must not be published before it. */
     @Test
-    void aWeakWriteDoesNotOvertakeAStrongOne() throws Exception {
+    void osWriteDoesNotOvertakeASyncWrite() throws Exception {
         GateDirectory.Gate gate = holdForces();
         Background<Long> strong = Background.run(() -> store.put(KEY, value(1)));
         gate.awaitArrivals(1);
@@ -196,14 +196,14 @@ class SyncDurabilityTest {
      * it.
      */
     @Test
-    void aForceCoversEverySegmentBefore() throws Exception {
+    void fsyncCoversAllEarlierSegments() throws Exception {
         close();
         open(Options.defaults()
                 .mergePolicy(MergePolicy.manual())
                 .segmentLength(4096)
                 .durability(Durability.OS));
         store.put(OTHER, new byte[4000]);
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, "0000000000000001.seg"::equals);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, "0000000000000001.seg"::equals);
         store.put(OTHER, new byte[4000]);
         store.put(OTHER, new byte[4000]);
         gate.awaitArrivals(1); // the one who seals it
@@ -215,11 +215,11 @@ class SyncDurabilityTest {
         directory.open(gate);
         put.join();
         assertArrayEquals(value(1), store.get(KEY));
-        assertTrue(directory.count(Act.FORCE, "0000000000000002.seg"::equals) >= 2, "the header, then the records");
+        assertTrue(directory.count(FileOp.FORCE, "0000000000000002.seg"::equals) >= 2, "the header, then the records");
     }
 
     @Test
-    void osForcesOnlyWhenASegmentIsSealed() throws Exception {
+    void osDurabilitySyncsOnlyOnSeal() throws Exception {
         close();
         open(Options.defaults().mergePolicy(MergePolicy.manual()).durability(Durability.OS));
         for (int i = 0; i < 1000; i++) {
@@ -233,7 +233,7 @@ class SyncDurabilityTest {
     }
 
     @Test
-    void syncForcesWhateverTheDurability() throws Exception {
+    void explicitSyncFsyncsUnderAnyDurability() throws Exception {
         close();
         open(Options.defaults().mergePolicy(MergePolicy.manual()).durability(Durability.OS));
         store.put(KEY, value(1));
@@ -243,7 +243,7 @@ class SyncDurabilityTest {
         store.sync();
         assertEquals(before + 1, forces(), "there was nothing to force");
         store.putAsync(KEY, value(2)).get(10, TimeUnit.MINUTES);
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         Background<Boolean> sync = Background.start(store::sync);
         gate.awaitArrivals(1);
         assertFalse(sync.done());
@@ -254,11 +254,11 @@ class SyncDurabilityTest {
 
     /** Inline, where a deadline is looked at once: when it is set. */
     @Test
-    void intervalForcesWhatWasWritten() throws Exception {
+    void intervalDurabilitySyncsPendingWrites() throws Exception {
         close();
         directory = new GateDirectory(RealDirectory.create(path));
         store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), true);
-        PeriodicSync intervals = Inside.periodicSync(store);
+        PeriodicSync intervals = StoreInternals.periodicSync(store);
         store.put(KEY, value(1), OS);
         int before = forces();
         intervals.request(TimeUnit.HOURS.toNanos(1));
@@ -272,13 +272,13 @@ class SyncDurabilityTest {
 
     /** Acknowledged at once, while the force of the interval is still running, and forced by the next. */
     @Test
-    void writesDuringTheForceOfAnIntervalAreForcedByTheNext() throws Exception {
+    void writesDuringIntervalFsyncAreSyncedByTheNext() throws Exception {
         close();
         open(Options.defaults()
                 .mergePolicy(MergePolicy.manual())
                 .durability(Durability.interval(Duration.ofMillis(1))));
         store.put(KEY, value(0));
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, GateDirectory::segment);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         store.put(KEY, value(1));
         gate.awaitArrivals(1);
         store.put(KEY, value(2));

@@ -17,7 +17,7 @@ import io.stave.engine.io.NoSpaceException;
 import io.stave.engine.io.RealDirectory;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.TornWrite;
 import io.stave.engine.support.QuietLog;
 import java.io.IOException;
@@ -41,8 +41,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Appends fail now and then, torn anywhere, under several writers and a merge: what failed never shows, what was
- * acknowledged always does, also to the next process when this one dies (I8).
+ * Injects occasional torn appends under several writers and a merge. Failed writes must never be visible and
+ * acknowledged ones always, including after the process is killed (I8).
  */
 @ExtendWith(QuietLog.class)
 class TransientFailuresTest {
@@ -64,9 +64,9 @@ class TransientFailuresTest {
         store = Engine.open(directory, Options.defaults().segmentLength(32 * 1024), false);
         Random random = new Random(7);
         directory.rule((act, name, position, length) -> {
-            if (act == Act.FORCE) {
+            if (act == FileOp.FORCE) {
                 undoing.set(false); // the last thing that an undo does
-            } else if (act == Act.WRITE && GateDirectory.segment(name) && position > 0) {
+            } else if (act == FileOp.WRITE && GateDirectory.segment(name) && position > 0) {
                 failSometimes(random, length);
             }
         });
@@ -165,7 +165,7 @@ class TransientFailuresTest {
     }
 
     @Test
-    void whatFailedNeverShowsAndWhatWasAcknowledgedAlwaysDoes() throws Exception {
+    void exactlyTheAcknowledgedWritesAreVisible() throws Exception {
         List<Writer> writers = new ArrayList<>();
         List<Background<Boolean>> threads = new ArrayList<>();
         for (int t = 0; t < 4; t++) {
@@ -206,8 +206,8 @@ class TransientFailuresTest {
 
     /** What the next process finds after a kill; what is done in the background is held meanwhile. */
     private Path copyOfTheFiles() throws IOException {
-        GateDirectory.Gate deletes = directory.hold(Act.DELETE, name -> true);
-        GateDirectory.Gate renames = directory.hold(Act.RENAME, name -> true);
+        GateDirectory.Gate deletes = directory.hold(FileOp.DELETE, name -> true);
+        GateDirectory.Gate renames = directory.hold(FileOp.RENAME, name -> true);
         Path copy = Files.createDirectory(path.resolve("copy"));
         try (DirectoryStream<Path> files = Files.newDirectoryStream(path.resolve("store"))) {
             for (Path file : files) {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Versions and conditions under contention, with tiny segments and merges running. */
+/** Tests versions and conditional writes under contention, with tiny segments and concurrent merges. */
 class VersionsTest {
 
     private static final WriteOptions OS = WriteOptions.defaults().durability(Durability.OS);
@@ -84,7 +84,7 @@ class VersionsTest {
 
     /** Increments by compare-and-set, some forced and some not; none is lost, none counted twice. */
     @Test
-    void countersAreExact() throws Exception {
+    void concurrentCountersAreExact() throws Exception {
         int counters = 3;
         int increments = 400;
         together(thread -> {
@@ -109,7 +109,7 @@ class VersionsTest {
 
     /** Exactly one wins, each time the key becomes absent. */
     @Test
-    void oneOfManyPutsIfAbsentWins() throws Exception {
+    void exactlyOneConcurrentPutIfAbsentWins() throws Exception {
         Set<Long> versions = java.util.Collections.synchronizedSet(new HashSet<>());
         int[] wins = new int[THREADS];
         together(thread -> {
@@ -134,7 +134,7 @@ class VersionsTest {
 
     /** A reader never sees a key go back, and sees at least what was acknowledged before. */
     @Test
-    void versionsOfAKeyOnlyGrow() throws Exception {
+    void versionsOfAKeyAreMonotonic() throws Exception {
         int keys = 4;
         AtomicBoolean written = new AtomicBoolean();
         long[] acknowledged = new long[keys];
@@ -175,7 +175,7 @@ class VersionsTest {
 
     /** Later writes have larger versions, whoever makes them. */
     @Test
-    void aWriteThatBeginsAfterAnotherReturnedHasALargerVersion() throws Exception {
+    void versionsRespectRealTimeOrder() throws Exception {
         long[] newest = new long[1];
         together(thread -> {
             for (int i = 0; i < 200; i++) {

@@ -14,7 +14,7 @@ import io.stave.engine.model.History;
 import io.stave.engine.model.Keys;
 import io.stave.engine.model.StoreModel;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import io.stave.engine.support.GateDirectory.Gate;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * A power cut while a group of many writers is being forced leaves a prefix of the group, wherever the disk was in
- * writing it (I4).
+ * Tests that a power loss during the fsync of a multi-writer group leaves a prefix of the group, however much of it
+ * reached the disk (I4).
  */
 class WriteGroupCrashTest {
 
@@ -59,7 +59,7 @@ class WriteGroupCrashTest {
     private Gate gather() throws InterruptedException {
         byte[] first = Keys.value(1, 30);
         history.applied(0, first, store.put(Keys.key(0), first));
-        Gate leader = directory.hold(Act.FORCE, GateDirectory::segment);
+        Gate leader = directory.hold(FileOp.FORCE, GateDirectory::segment);
         byte[] second = Keys.value(2, 30);
         CompletableFuture<Long> leading = store.putAsync(Keys.key(0), second);
         leader.awaitArrivals(1);
@@ -67,7 +67,7 @@ class WriteGroupCrashTest {
             byte[] value = value(i);
             answers.add(value == null ? store.deleteAsync(key(i)) : store.putAsync(key(i), value));
         }
-        Gate followers = directory.hold(Act.FORCE, GateDirectory::segment);
+        Gate followers = directory.hold(FileOp.FORCE, GateDirectory::segment);
         directory.open(leader);
         history.applied(0, second, leading.join());
         history.allDurable();
@@ -98,7 +98,7 @@ class WriteGroupCrashTest {
     }
 
     @Test
-    void groupTornAtAnyByteIsCutToAPrefix() throws InterruptedException {
+    void groupTornAtAnyByteIsTruncatedToAPrefix() throws InterruptedException {
         Gate forcing = gather();
         Operation append = append();
         BitSet keys = new BitSet();
@@ -112,7 +112,7 @@ class WriteGroupCrashTest {
     }
 
     @Test
-    void groupOfWhichOnlySomeSectorsWereWrittenIsCutToAPrefix() throws InterruptedException {
+    void groupWithMissingSectorsIsTruncatedToAPrefix() throws InterruptedException {
         Gate forcing = gather();
         Operation append = append();
         int sectors = append.length() / Survival.SECTOR + 2;

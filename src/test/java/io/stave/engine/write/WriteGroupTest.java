@@ -22,7 +22,7 @@ class WriteGroupTest {
     private final AtomicInteger led = new AtomicInteger();
 
     @Test
-    void keepsTheStrongestDurabilityThatIsAskedFor() {
+    void keepsTheStrongestRequestedDurability() {
         group.require(Durability.OS);
         assertFalse(group.force());
         assertEquals(Long.MAX_VALUE, group.intervalNanos());
@@ -59,7 +59,7 @@ class WriteGroupTest {
     }
 
     @Test
-    void allWaitUntilTheGroupHasEnded() throws Exception {
+    void waitersBlockUntilTheGroupCompletes() throws Exception {
         List<Background<RuntimeException>> waiters = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             waiters.add(waiter());
@@ -74,7 +74,7 @@ class WriteGroupTest {
     }
 
     @Test
-    void thoseOfGroupsThatFailTogetherLearnWhy() throws Exception {
+    void waitersOfAllFailedGroupsGetTheFailure() throws Exception {
         RuntimeException failure = new IllegalStateException("of a test");
         Background<RuntimeException> first = waiter();
         WriteGroup behind = new WriteGroup(new GroupRecords(), false);
@@ -91,7 +91,7 @@ class WriteGroupTest {
     }
 
     @Test
-    void whoIsAwakeForAMomentSleepsIfItTakesLonger() throws Exception {
+    void spinningWaiterEventuallyParks() throws Exception {
         WriteRequest request = request();
         Background<RuntimeException> waiter = Background.run(() -> {
                     request.awaits(group);
@@ -104,11 +104,11 @@ class WriteGroupTest {
     }
 
     @Test
-    void whoIsAppointedLeadsOnce() throws Exception {
+    void appointedWaiterLeadsOnce() throws Exception {
         Background<RuntimeException> other = waiter();
         WriteRequest request = request();
         Background<RuntimeException> chosen = waiter(request);
-        request.appoint();
+        request.makeLeader();
         Background.await(() -> led.get() == 1);
         chosen.awaitParkedOn(WriteRequest.class);
         assertFalse(other.done() || chosen.done());
@@ -119,7 +119,7 @@ class WriteGroupTest {
     }
 
     @Test
-    void aSpuriousWakeUpEndsNothing() throws Exception {
+    void spuriousWakeUpDoesNotEndTheWait() throws Exception {
         Background<RuntimeException> waiter = waiter();
         for (int i = 0; i < 100; i++) {
             LockSupport.unpark(waiter.thread());
@@ -131,7 +131,7 @@ class WriteGroupTest {
     }
 
     @Test
-    void anInterruptEndsNothingAndIsKept() throws Exception {
+    void interruptDoesNotEndTheWaitAndIsPreserved() throws Exception {
         WriteRequest request = request();
         Background<Boolean> waiter = Background.run(() -> {
             request.awaits(group);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A port without TLS speaks HTTP/1.1 and HTTP/2, whichever the client begins with. */
+/** Tests that a plaintext port detects HTTP/1.1 or HTTP/2 from the client's first bytes. */
 class Http2DetectorTest {
 
     /** What a client begins with, and settings that change nothing. */
@@ -77,7 +77,7 @@ class Http2DetectorTest {
     }
 
     @Test
-    void theFirstBytesMayComeOneByOne() throws Exception {
+    void prefaceMayArriveByteByByte() throws Exception {
         for (int first = 1; first < 30; first += 3) {
             try (Socket socket = connect()) {
                 assertEquals(SETTINGS, send(socket, PREFACE, first).readNBytes(9)[TYPE]);
@@ -91,7 +91,7 @@ class Http2DetectorTest {
     }
 
     @Test
-    void whoeverBeginsWithHttp1StaysWithIt() throws Exception {
+    void http1ConnectionIsNotUpgraded() throws Exception {
         try (Socket socket = connect()) {
             String get = "GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade, HTTP2-Settings\r\n"
                     + "Upgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQCAAAAAAIAAAAA\r\n\r\n";
@@ -101,7 +101,7 @@ class Http2DetectorTest {
     }
 
     @Test
-    void whoeverSaysNothingCountsToo() throws Exception {
+    void silentConnectionsCountTowardsTheLimit() throws Exception {
         server.close();
         server = TestServer.in(directory).maxConnections(2).start();
         try (Socket silent = connect();
@@ -116,7 +116,7 @@ class Http2DetectorTest {
     }
 
     @Test
-    void aConnectionThatNobodyUsesMakesRoomForOthers() throws Exception {
+    void idleConnectionIsEvictedAtTheLimit() throws Exception {
         server.close();
         server = TestServer.in(directory).maxConnections(2).start();
         try (Socket silent = connect();
@@ -128,7 +128,7 @@ class Http2DetectorTest {
     }
 
     @Test
-    void whoDoesNotReadHisAnswerMakesRoomForOthers() throws Exception {
+    void clientThatDoesNotReadIsEvictedAtTheLimit() throws Exception {
         String host = " HTTP/1.1\r\nHost: localhost\r\n";
         int length = 1 << 20;
         try (Socket writer = connect()) {

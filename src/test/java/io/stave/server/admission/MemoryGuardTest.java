@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A process without memory ends, with whatever flags it was started. */
+/** Tests that a process that runs out of memory exits, regardless of its JVM flags. */
 class MemoryGuardTest {
 
     /** A server beside which something takes all memory and keeps it. */
@@ -69,7 +69,7 @@ class MemoryGuardTest {
     }
 
     @Test
-    void connectionsThatHoldWhatNobodyHasCountedAreClosed(@TempDir Path data, @TempDir Path logs)
+    void connectionsHoldingUnaccountedMemoryAreClosed(@TempDir Path data, @TempDir Path logs)
             throws IOException, InterruptedException {
         Path log = logs.resolve("log");
         Process process = start(Hoard.class, data, log);
@@ -100,7 +100,8 @@ class MemoryGuardTest {
     }
 
     @Test
-    void whoeverHasNoMemoryLeftEnds(@TempDir Path data, @TempDir Path logs) throws IOException, InterruptedException {
+    void processExitsWhenMemoryIsExhausted(@TempDir Path data, @TempDir Path logs)
+            throws IOException, InterruptedException {
         Path log = logs.resolve("log");
         Process process = start(Leak.class, data, log);
         try {

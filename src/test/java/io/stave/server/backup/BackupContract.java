@@ -24,10 +24,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What backups have to do, whatever the target. */
+/** Contract tests for backups, run against every kind of target. */
 abstract class BackupContract {
 
-    static final Progress QUIET = (done, total) -> {};
+    static final ProgressCallback QUIET = (done, total) -> {};
 
     private static final String SERVER = "0123abcd";
 
@@ -75,20 +75,20 @@ abstract class BackupContract {
         }
     }
 
-    final Upload.Result back(Node node, Duration keep) {
+    final BackupCreator.Result back(Node node, Duration keep) {
         try (Repository repository = repository()) {
-            return Upload.run(repository, node, keep, QUIET);
+            return BackupCreator.run(repository, node, keep, QUIET);
         }
     }
 
-    final Upload.Result back(Node node) {
+    final BackupCreator.Result back(Node node) {
         return back(node, Duration.ZERO);
     }
 
     final Map<String, String> restored(String id) throws IOException {
         Path data = Files.createTempDirectory(directory, "restored");
         try (Repository repository = repository()) {
-            Restoration.run(repository, repository.read(id), data, QUIET);
+            BackupRestorer.run(repository, repository.read(id), data, QUIET);
         }
         Map<String, String> files = new TreeMap<>();
         try (Stream<Path> all = Files.walk(data)) {
@@ -128,17 +128,17 @@ abstract class BackupContract {
 
     final void sweep() {
         try (Repository repository = repository()) {
-            repository.sweep();
+            repository.collectGarbage();
         }
     }
 
     @Test
-    void eachBackupIsWholeAndStoresOnlyWhatIsNew() throws IOException {
+    void backupsAreCompleteAndIncremental() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("MANIFEST", "first");
         Files.writeString(node.data.resolve("tokens"), "token");
-        Upload.Result first = back(node);
+        BackupCreator.Result first = back(node);
         node.write("2.seg", "two").write("MANIFEST", "second");
-        Upload.Result second = back(node);
+        BackupCreator.Result second = back(node);
         assertEquals(3, first.files());
         assertEquals(2, second.files());
         assertEquals(List.of(first.id(), second.id()), list());
@@ -149,22 +149,22 @@ abstract class BackupContract {
     }
 
     @Test
-    void otherContentUnderTheSameNameIsNotTakenForTheSame() throws IOException {
+    void sameNameWithDifferentContentIsNotDeduplicated() throws IOException {
         Node one = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "both");
         Node other = new Node("b", SERVER).write("1.seg", "two").write("2.seg", "both");
-        Upload.Result first = back(one);
-        Upload.Result second = back(other);
+        BackupCreator.Result first = back(one);
+        BackupCreator.Result second = back(other);
         assertEquals(1, second.files());
         assertEquals("one", restored(first.id()).get("store/1.seg"));
         assertEquals("two", restored(second.id()).get("store/1.seg"));
     }
 
     @Test
-    void checkpointThatIsReplacedMeanwhileIsTakenAgain() throws IOException {
+    void checkpointReplacedDuringBackupIsRetaken() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("MANIFEST", "first");
         AtomicBoolean replaced = new AtomicBoolean();
         try (Repository repository = repository()) {
-            Upload.Result result = Upload.run(repository, node, Duration.ZERO, (done, total) -> {
+            BackupCreator.Result result = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
                 if (replaced.compareAndSet(false, true)) {
                     try {
                         node.write("MANIFEST", "second").write("2.seg", "two");
@@ -179,14 +179,14 @@ abstract class BackupContract {
     }
 
     @Test
-    void damagedBackupIsNamedAndTheNextOneMakesItWholeAgain() throws IOException {
+    void damagedBackupIsReportedAndRepairedByTheNextOne() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
         String first = back(node).id();
         node.write("2.seg", "two");
         String second = back(node).id();
         Files.writeString(files("two").get(0), "owt");
         try (Repository repository = repository()) {
-            Map<String, String> damages = Verification.run(repository, repository.list(), QUIET);
+            Map<String, String> damages = BackupVerifier.run(repository, repository.list(), QUIET);
             assertEquals(Set.of(second), damages.keySet());
             assertTrue(damages.get(second).contains("store/2.seg"), damages.toString());
         }
@@ -194,7 +194,7 @@ abstract class BackupContract {
         assertEquals(Reason.DAMAGED, refusal.reason());
         back(node);
         try (Repository repository = repository()) {
-            assertEquals(Map.of(), Verification.run(repository, repository.list(), QUIET));
+            assertEquals(Map.of(), BackupVerifier.run(repository, repository.list(), QUIET));
         }
         assertEquals("two", restored(second).get("store/2.seg"));
         assertEquals("one", restored(first).get("store/1.seg"));
@@ -202,7 +202,7 @@ abstract class BackupContract {
 
     /** The disk or the connection may have been at fault, and there may be no other backup. */
     @Test
-    void whatWasOnceFoundDamagedIsLookedAtAgain() throws IOException {
+    void fileOnceFoundDamagedIsCheckedAgain() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
         String id = back(node).id();
         Path file = files("one").get(0);
@@ -210,13 +210,13 @@ abstract class BackupContract {
         assertThrows(BackupException.class, () -> restored(id));
         Files.writeString(file, "one");
         try (Repository repository = repository()) {
-            assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+            assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
         }
         assertEquals(Map.of("store/1.seg", "one"), restored(id));
     }
 
     @Test
-    void deletedBackupsTakeTheirFilesAlongADayLaterAndNoOthers() throws IOException {
+    void onlyFilesOfDeletedBackupsAreCollectedAfterADay() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "two");
         String first = back(node).id();
         Files.delete(node.data.resolve("checkpoint/1.seg"));
@@ -235,7 +235,7 @@ abstract class BackupContract {
     }
 
     @Test
-    void backupsExpireButNotTheNewestOfAServer() throws IOException {
+    void backupsExpireExceptTheNewestOfEachServer() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
         Node other = new Node("b", "ffffffff").write("1.seg", "other");
         String old = back(node, Duration.ofDays(2)).id();
@@ -253,7 +253,7 @@ abstract class BackupContract {
 
     /** Of a target that takes nothing any more, for the backup that did not fit is not the last one. */
     @Test
-    void aFullTargetLosesWhatHasBeenOverForADayButNotTheNewestGoodBackup() throws IOException {
+    void fullTargetDropsExpiredBackupsButNotTheNewestGoodOne() throws IOException {
         Duration hour = Duration.ofHours(1);
         Node node = new Node("a", SERVER).write("1.seg", "one");
         String old = back(node, hour).id();
@@ -288,17 +288,17 @@ abstract class BackupContract {
     void fill() {}
 
     @Test
-    void whatABackupUsesStaysWhileOthersDelete() throws IOException {
+    void filesInUseSurviveConcurrentDeletion() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
         String first = back(node).id();
         age(Duration.ofDays(9));
         node.write("2.seg", "two");
         AtomicBoolean deleted = new AtomicBoolean();
         try (Repository repository = repository()) {
-            Upload.Result second = Upload.run(repository, node, Duration.ZERO, (done, total) -> {
+            BackupCreator.Result second = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
                 if (deleted.compareAndSet(false, true)) {
                     repository.delete(first);
-                    repository.sweep();
+                    repository.collectGarbage();
                 }
             });
             sweep();
@@ -309,9 +309,9 @@ abstract class BackupContract {
     }
 
     @Test
-    void longBackupSaysWhatItNeeds() throws IOException {
+    void longRunningBackupAnnouncesTheFilesItNeeds() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
-        Upload.Result first = back(node);
+        BackupCreator.Result first = back(node);
         try (Repository repository = repository()) {
             repository.announce("run", first.backup());
             repository.delete(first.id());
@@ -328,9 +328,9 @@ abstract class BackupContract {
     }
 
     @Test
-    void whatALongBackupHasStoredIsThereWhenItWasBrokenOff() throws IOException {
+    void filesOfAnInterruptedLongBackupAreKept() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "two");
-        Upload.Result first = back(node);
+        BackupCreator.Result first = back(node);
         try (Stream<Path> all = Files.walk(root())) {
             for (Path file :
                     all.filter(file -> file.toString().contains(first.id())).toList()) {
@@ -346,7 +346,7 @@ abstract class BackupContract {
     }
 
     @Test
-    void targetWithOtherFilesIsLeftAlone() throws IOException {
+    void targetWithForeignFilesIsRejected() throws IOException {
         Files.createDirectories(root());
         Files.writeString(root().resolve("prefix%2Fphoto"), "");
         BackupException refusal = assertThrows(BackupException.class, this::repository);
@@ -354,21 +354,21 @@ abstract class BackupContract {
     }
 
     @Test
-    void longFilesArriveWhole() throws IOException {
-        byte[] content = new byte[S3Target.PART * 2 + 17];
+    void largeFilesRoundTrip() throws IOException {
+        byte[] content = new byte[S3Target.PART_BYTES * 2 + 17];
         new Random(1).nextBytes(content);
         Node node = new Node("a", SERVER).write("1.seg", content);
         String id = back(node).id();
         try (Repository repository = repository()) {
-            assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+            assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
             Path data = directory.resolve("restored");
-            Restoration.run(repository, repository.read(id), data, QUIET);
+            BackupRestorer.run(repository, repository.read(id), data, QUIET);
             assertArrayEquals(content, Files.readAllBytes(data.resolve("store/1.seg")));
         }
     }
 
     @Test
-    void restoreGoesOnWhereItWasEndedAndNoServerStartsMeanwhile() throws IOException {
+    void interruptedRestoreResumesAndBlocksServerStart() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one").write("2.seg", "two");
         String id = back(node).id();
         Path data = directory.resolve("new");
@@ -377,25 +377,25 @@ abstract class BackupContract {
         Files.delete(lost);
         try (Repository repository = repository()) {
             Backup backup = repository.read(id);
-            assertThrows(BackupException.class, () -> Restoration.run(repository, backup, data, QUIET));
-            assertTrue(Restoration.isIncomplete(data));
+            assertThrows(BackupException.class, () -> BackupRestorer.run(repository, backup, data, QUIET));
+            assertTrue(BackupRestorer.isIncomplete(data));
             Files.write(lost, content);
             // Of a power cut, and of another backup that somebody began to restore.
             Files.writeString(data.resolve("restoring/store/1.seg"), "eno");
             Files.writeString(data.resolve("restoring/store/3.seg"), "three");
-            Restoration.run(repository, backup, data, QUIET);
-            assertFalse(Restoration.isIncomplete(data));
+            BackupRestorer.run(repository, backup, data, QUIET);
+            assertFalse(BackupRestorer.isIncomplete(data));
             assertFalse(Files.exists(data.resolve("restoring")));
             assertEquals("one", Files.readString(data.resolve("store/1.seg")));
             assertEquals("two", Files.readString(data.resolve("store/2.seg")));
             assertFalse(Files.exists(data.resolve("store/3.seg")));
-            assertThrows(BackupException.class, () -> Restoration.run(repository, backup, data, QUIET));
+            assertThrows(BackupException.class, () -> BackupRestorer.run(repository, backup, data, QUIET));
         }
     }
 
     @Test
-    void timeOfABackupIsInItsName() throws IOException {
-        Upload.Result result = back(new Node("a", SERVER).write("1.seg", "one"));
+    void backupIdContainsItsTimestamp() throws IOException {
+        BackupCreator.Result result = back(new Node("a", SERVER).write("1.seg", "one"));
         Instant time = result.backup().time();
         assertEquals(time.toEpochMilli(), Backup.time(result.id()).toEpochMilli());
         assertEquals(SERVER, Backup.server(result.id()));

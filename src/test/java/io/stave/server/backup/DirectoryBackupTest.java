@@ -10,10 +10,10 @@ import io.stave.ClassPaths;
 import io.stave.Durability;
 import io.stave.engine.io.PowerCut;
 import io.stave.server.backup.BackupException.Reason;
-import io.stave.server.replica.local.LocalStore;
-import io.stave.server.service.Key;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.io.InputStream;
@@ -35,7 +35,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 
-/** Backups in a directory, and the form that all targets have. */
+/** Tests backups to a directory, and the layout that all targets share. */
 class DirectoryBackupTest extends BackupContract {
 
     /** As the first release has written it. Every later one has to read it. */
@@ -59,9 +59,9 @@ class DirectoryBackupTest extends BackupContract {
         try (Repository repository = Repository.open(RELEASED.toString(), false)) {
             String id = repository.find(null);
             assertEquals(List.of("20270101T120000500Z-0123abcd-ba4db721d8046e03"), repository.list());
-            assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+            assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
             Path data = directory.resolve("data");
-            Restoration.run(repository, repository.read(id), data, QUIET);
+            BackupRestorer.run(repository, repository.read(id), data, QUIET);
             assertEquals("one", Files.readString(data.resolve("store/1.seg")));
             assertEquals("token", Files.readString(data.resolve("tokens")));
         }
@@ -69,7 +69,7 @@ class DirectoryBackupTest extends BackupContract {
 
     /** Each shard still had the keys of the other one too, with values that were old by then. */
     @Test
-    void shardsOfTheFirstReleaseBecomeOneStore() throws IOException {
+    void firstReleaseShardsAreMergedIntoOneStore() throws IOException {
         try (InputStream archive = Files.newInputStream(SHARDS);
                 ZipInputStream files = new ZipInputStream(archive)) {
             for (ZipEntry file = files.getNextEntry(); file != null; file = files.getNextEntry()) {
@@ -85,13 +85,14 @@ class DirectoryBackupTest extends BackupContract {
             backup.shards().forEach(shard -> united.add(shard.directory()));
             Files.write(
                     Files.createDirectories(directory.resolve("data/restoring")).resolve("united"), united);
-            Restoration.run(repository, backup, directory.resolve("data"), QUIET);
+            BackupRestorer.run(repository, backup, directory.resolve("data"), QUIET);
         }
-        try (LocalStore server = LocalStore.open(directory.resolve("data/store"), Durability.OS, Map.of())) {
+        try (StandaloneService server =
+                StandaloneService.open(directory.resolve("data/store"), Durability.OS, Map.of())) {
             assertEquals(
                     KEYS, server.count(Namespace.DEFAULT, Consistency.QUORUM).join());
             for (int i = 0; i < KEYS; i++) {
-                Key key = Key.of(Namespace.DEFAULT, ("key" + i).getBytes());
+                NamespacedKey key = NamespacedKey.of(Namespace.DEFAULT, ("key" + i).getBytes());
                 Value value = server.get(key, Consistency.QUORUM).join();
                 assertEquals("value" + i, new String(value.bytes()));
             }
@@ -112,7 +113,7 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void whoIsKilledWhileBeginningATargetDoesNotSpoilIt() throws IOException {
+    void crashDuringTargetInitializationIsHarmless() throws IOException {
         Files.createDirectories(root());
         Files.createFile(root().resolve("stave-backups-" + UUID.randomUUID() + ".tmp"));
         Files.createFile(root().resolve(UUID.randomUUID() + ".tmp"));
@@ -121,7 +122,7 @@ class DirectoryBackupTest extends BackupContract {
 
     /** A directory in its place cannot be read either, as a file on a bad place of the disk. */
     @Test
-    void aFileThatCannotBeReadDamagesTheBackupsThatNeedItAndNoOthers() throws IOException {
+    void unreadableFileAffectsOnlyBackupsThatUseIt() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         String good = back(node).id();
         String bad = back(node.write("2.seg", "two")).id();
@@ -129,14 +130,14 @@ class DirectoryBackupTest extends BackupContract {
         Files.delete(file);
         Files.createSymbolicLink(file, directory);
         try (Repository repository = repository()) {
-            Map<String, String> damages = Verification.run(repository, List.of(good, bad), QUIET);
+            Map<String, String> damages = BackupVerifier.run(repository, List.of(good, bad), QUIET);
             assertEquals(Set.of(bad), damages.keySet());
         }
         assertEquals(Map.of("store/1.seg", "one"), restored(good));
     }
 
     @Test
-    void whatRootRestoresBelongsToTheUserOfTheServer() throws IOException {
+    void filesRestoredByRootBelongToTheServerUser() throws IOException {
         Path data = Files.createDirectories(directory.resolve("new"));
         try {
             Files.setOwner(
@@ -146,7 +147,7 @@ class DirectoryBackupTest extends BackupContract {
         }
         String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
         try (Repository repository = repository()) {
-            Restoration.run(repository, repository.read(id), data, QUIET);
+            BackupRestorer.run(repository, repository.read(id), data, QUIET);
         }
         assertEquals("nobody", Files.getOwner(data.resolve("store/1.seg")).getName());
         assertEquals("nobody", Files.getOwner(data.resolve("store")).getName());
@@ -154,7 +155,7 @@ class DirectoryBackupTest extends BackupContract {
 
     /** With the usual umask every user of the machine could read them. */
     @Test
-    void nobodyButTheOwnerMayLookIntoBackupsAndWhatIsRestored() throws IOException {
+    void backupsAndRestoredFilesAreOwnerOnly() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         Files.writeString(node.take().data().resolve("tokens"), "token");
         String id = back(node).id();
@@ -162,8 +163,8 @@ class DirectoryBackupTest extends BackupContract {
         Path open = Files.createDirectory(directory.resolve("open"));
         Files.setPosixFilePermissions(open, PosixFilePermissions.fromString("rwxr-xr-x"));
         try (Repository repository = repository()) {
-            Restoration.run(repository, repository.read(id), data, QUIET);
-            Restoration.run(repository, repository.read(id), open, QUIET);
+            BackupRestorer.run(repository, repository.read(id), data, QUIET);
+            BackupRestorer.run(repository, repository.read(id), open, QUIET);
         }
         assertEquals("rw-------", rights(open.resolve("tokens")));
         assertEquals("rwx------", rights(open.resolve("store")));
@@ -173,7 +174,7 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void whatSomebodyHasSetForADirectoryHoldsInIt() throws IOException {
+    void explicitDirectoryPermissionsAreRespected() throws IOException {
         Path everybody = Files.createDirectory(directory.resolve("everybody"));
         Files.setPosixFilePermissions(everybody, PosixFilePermissions.fromString("rwxr-xr-x"));
         assertEquals("rwx------", rights(PrivateDirectory.create(everybody.resolve("a/b"))));
@@ -189,7 +190,7 @@ class DirectoryBackupTest extends BackupContract {
 
     /** Else a backup could write anywhere on the machine where it is restored. */
     @Test
-    void filesOutsideOfTheServersDirectoryAreRefused() {
+    void pathsOutsideTheDataDirectoryAreRejected() {
         for (String path : List.of("../x", "/x", "store/../../x", "")) {
             String document = "{\"format\":1,\"files\":[{\"path\":\"" + path + "\"}]}";
             assertThrows(BackupException.class, () -> Backup.read(document.getBytes()), path);
@@ -198,7 +199,7 @@ class DirectoryBackupTest extends BackupContract {
 
     /** Whatever it has lost may be needed. */
     @Test
-    void aDamagedListIsNamedAndKeepsAllFiles() throws IOException {
+    void damagedManifestIsReportedAndKeepsAllFiles() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         String bad = back(node).id();
         String good = back(new Node("b", "ffffffff").write("1.seg", "two")).id();
@@ -209,7 +210,7 @@ class DirectoryBackupTest extends BackupContract {
         sweep();
         try (Repository repository = repository()) {
             Set<String> damaged =
-                    Verification.run(repository, List.of(bad, good), QUIET).keySet();
+                    BackupVerifier.run(repository, List.of(bad, good), QUIET).keySet();
             assertEquals(Set.of(bad), damaged);
         }
         assertThrows(BackupException.class, () -> restored(bad));
@@ -218,22 +219,23 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void aBackupThatLacksAFileIsNamed() throws IOException {
+    void backupWithAMissingFileIsReported() throws IOException {
         String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
         Files.delete(files("one").get(0));
         try (Repository repository = repository()) {
             assertEquals(
-                    Set.of(id), Verification.run(repository, List.of(id), QUIET).keySet());
+                    Set.of(id),
+                    BackupVerifier.run(repository, List.of(id), QUIET).keySet());
         }
     }
 
     @Test
-    void whatSomebodyDeletesDuringABackupIsStoredAgain() throws IOException {
+    void fileDeletedDuringABackupIsUploadedAgain() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         back(node);
         AtomicBoolean deleted = new AtomicBoolean();
         try (Repository repository = repository()) {
-            Upload.Result next = Upload.run(repository, node, Duration.ZERO, (done, total) -> {
+            BackupCreator.Result next = BackupCreator.run(repository, node, Duration.ZERO, (done, total) -> {
                 if (deleted.compareAndSet(false, true)) {
                     delete("one");
                 }
@@ -243,7 +245,7 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void aFileThatWasCutOffIsStoredAgain() throws IOException {
+    void truncatedFileIsUploadedAgain() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         back(node);
         Files.write(files("one").get(0), new byte[1]);
@@ -261,7 +263,7 @@ class DirectoryBackupTest extends BackupContract {
 
     /** The next sweep of anybody may take them. */
     @Test
-    void filesThatOnlyDeletedBackupsNeedAreStoredAgain() throws IOException {
+    void filesOfDeletedBackupsAreNotReused() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         String first = back(node).id();
         try (Repository repository = repository()) {
@@ -273,7 +275,7 @@ class DirectoryBackupTest extends BackupContract {
 
     /** Likewise. */
     @Test
-    void filesThatOnlyBackupsNeedWhoseTimeIsOverAreStoredAgain() throws IOException {
+    void filesOfExpiredBackupsAreNotReused() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         back(node, Duration.ofHours(1));
         back(new Node("b", "0123abcd").write("1.seg", "two"), Duration.ofHours(1));
@@ -282,7 +284,7 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void whatSomebodyKeepsForGoodStays() throws IOException {
+    void backupWithoutExpiryIsKept() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         String kept = back(node).id();
         String next = back(node.write("1.seg", "two")).id();
@@ -292,7 +294,7 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void theNewestBackupThatIsNotDeletedStaysThoughItsTimeIsOver() throws IOException {
+    void newestRemainingBackupIsKeptEvenIfExpired() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         String old = back(node, Duration.ofHours(1)).id();
         String newest = back(node.write("1.seg", "two"), Duration.ofHours(1)).id();
@@ -306,7 +308,7 @@ class DirectoryBackupTest extends BackupContract {
 
     /** Somebody may be making another one that relies on the files of the one that was the newest. */
     @Test
-    void aFullTargetKeepsTheFilesOfABackupThatWasReplacedJustNow() throws IOException {
+    void fullTargetKeepsFilesOfAJustSupersededBackup() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         back(node, Duration.ofHours(1));
         age(Duration.ofDays(3));
@@ -316,20 +318,20 @@ class DirectoryBackupTest extends BackupContract {
     }
 
     @Test
-    void aLongFileThatHasChangedIsNotStoredForTheOneThatWasThere() throws IOException {
+    void modifiedLargeFileIsNotStoredUnderItsOldDigest() throws IOException {
         Path file = Files.write(directory.resolve("1.seg"), new byte[2 << 20]);
         StoredFile before = StoredFile.of("store/1.seg", file);
         Files.write(file, new byte[1 << 21 | 1]);
         try (Repository repository = repository()) {
             Backup backup = new Backup(Instant.now(), "0123abcd", "a", "", 1, Duration.ZERO, List.of());
-            assertThrows(NoSuchFileException.class, () -> new Transfer(repository)
+            assertThrows(NoSuchFileException.class, () -> new BackupTransfer(repository)
                     .store(backup, Map.of(before, file), QUIET));
             assertEquals(Map.of(), repository.files());
         }
     }
 
     @Test
-    void aRestoreReplacesNeitherANodeNorTokens() throws IOException {
+    void restoreOverwritesNeitherANodeNorTokens() throws IOException {
         Node server = new Node("a", "0123abcd").write("1.seg", "one");
         Files.writeString(server.take().data().resolve("tokens"), "old");
         String id = back(server).id();
@@ -339,8 +341,8 @@ class DirectoryBackupTest extends BackupContract {
         Files.writeString(known.resolve("tokens"), "new");
         try (Repository repository = repository()) {
             Backup backup = repository.read(id);
-            assertThrows(BackupException.class, () -> Restoration.run(repository, backup, node, QUIET));
-            Restoration.run(repository, backup, known, QUIET);
+            assertThrows(BackupException.class, () -> BackupRestorer.run(repository, backup, node, QUIET));
+            BackupRestorer.run(repository, backup, known, QUIET);
         }
         assertEquals("new", Files.readString(known.resolve("tokens")));
         assertEquals("one", Files.readString(known.resolve("store/1.seg")));
@@ -361,7 +363,7 @@ class DirectoryBackupTest extends BackupContract {
 
     /** Each would delete what the other one has brought. */
     @Test
-    void ofTwoProcessesOneRestoresIntoADirectory() throws Exception {
+    void onlyOneProcessRestoresIntoADirectory() throws Exception {
         String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
         Path data = directory.resolve("new");
         Path lock = Files.createDirectories(data.resolve("restoring")).resolve("lock");
@@ -373,7 +375,7 @@ class DirectoryBackupTest extends BackupContract {
             assertEquals("true", other.inputReader().readLine());
             Backup backup = repository.read(id);
             BackupException refusal =
-                    assertThrows(BackupException.class, () -> Restoration.run(repository, backup, data, QUIET));
+                    assertThrows(BackupException.class, () -> BackupRestorer.run(repository, backup, data, QUIET));
             assertEquals(Reason.FOREIGN, refusal.reason());
         } finally {
             int unused = other.destroyForcibly().waitFor();
@@ -382,25 +384,25 @@ class DirectoryBackupTest extends BackupContract {
 
     /** Else a machine that loses power has a backup in its list, or a server, whose files are empty. */
     @Test
-    void whatIsStoredOrRestoredIsForcedBeforeItGetsItsName() throws IOException {
+    void filesAreSyncedBeforeTheyAreRenamed() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
         Files.writeString(node.take().data().resolve("tokens"), "token");
         String id = back(node).id();
         PowerCut disk = new PowerCut();
-        Target target = new DirectoryTarget(disk.at(directory.resolve("fresh")));
+        BackupTarget target = new DirectoryTarget(disk.at(directory.resolve("fresh")));
         target.put("backups/list", new byte[1]);
         target.put("files/file", node.take().directory().resolve("1.seg"));
         assertEquals(Set.of(), disk.unforced());
         Path data = Files.createDirectory(directory.resolve("new"));
         try (Repository repository = repository()) {
-            Restoration.run(repository, repository.read(id), disk.at(data), QUIET);
+            BackupRestorer.run(repository, repository.read(id), disk.at(data), QUIET);
         }
         assertEquals(Set.of(), disk.unforced());
         assertEquals(Set.of(), disk.lost());
     }
 
     @Test
-    void whatIsNotThereIsSaid() {
+    void missingTargetOrBackupIsReported() {
         BackupException refusal = assertThrows(BackupException.class, () -> Repository.open(address(), false));
         assertEquals(Reason.ABSENT, refusal.reason());
         for (String address : List.of("", "ftp://x/y", "s3://", "s3://user@bucket/x", "s3://bucket?colour=red")) {

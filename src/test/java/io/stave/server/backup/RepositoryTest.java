@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.server.backup.Target.Item;
+import io.stave.server.backup.BackupTarget.Item;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a target keeps and what it calls good, without a server that has a backup made. */
+/** Tests a repository's file verification and garbage collection, without a server. */
 class RepositoryTest {
 
     private static final byte[] CONTENT = "one".getBytes(StandardCharsets.US_ASCII);
@@ -49,7 +49,7 @@ class RepositoryTest {
 
     private void sweepADayLater() throws IOException {
         Files.setLastModifiedTime(file(), FileTime.from(Instant.now().minus(Duration.ofHours(25))));
-        repository.sweep();
+        repository.collectGarbage();
     }
 
     private boolean isGood() {
@@ -58,7 +58,7 @@ class RepositoryTest {
     }
 
     @Test
-    void aFileIsGoodIfItHasTheBytesThatWereStored() throws IOException {
+    void verificationDetectsChangedContent() throws IOException {
         assertTrue(isGood());
         Files.writeString(file(), "eno");
         assertFalse(isGood());
@@ -66,14 +66,14 @@ class RepositoryTest {
 
     /** One that was cut off by a crash may have any bytes, and goes a day later. */
     @Test
-    void aFileCountsWhenAllOfItIsOnTheDisk() throws IOException {
+    void temporaryFilesAreNotListed() throws IOException {
         Files.move(file(), directory.resolve("files/" + SUM + "-run-1.tmp"));
         assertEquals(Map.of(), repository.files());
     }
 
     @Test
-    void filesGoADayAfterTheyWereStoredUnlessABackupNeedsThem() throws IOException {
-        repository.sweep();
+    void unreferencedFilesAreCollectedAfterADay() throws IOException {
+        repository.collectGarbage();
         assertTrue(Files.exists(file()), "a backup that is being made may need it");
         StoredFile needed = new StoredFile("store/1.seg", CONTENT.length, SUM, "");
         String id = repository.add(new Backup(Instant.now(), "0123abcd", "a", "", 1, Duration.ZERO, List.of(needed)));

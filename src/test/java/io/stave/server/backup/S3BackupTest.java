@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.server.backup.BackupException.Reason;
 import java.io.IOException;
 import java.net.URI;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Backups in S3, from a server that now and then fails. */
+/** Tests backups to S3, against a server that fails intermittently. */
 class S3BackupTest extends BackupContract {
 
     private S3Server server;
@@ -68,7 +68,7 @@ class S3BackupTest extends BackupContract {
     }
 
     @Test
-    void serverThatFailsNowAndThenIsAskedAgain() throws IOException {
+    void transientErrorsAreRetried() throws IOException {
         AtomicInteger requests = new AtomicInteger();
         server.fault = request -> requests.incrementAndGet() % 5 == 0 ? requests.get() % 2 == 0 ? 500 : 503 : 0;
         String id = back(node()).id();
@@ -77,7 +77,7 @@ class S3BackupTest extends BackupContract {
     }
 
     @Test
-    void whatIsWrongIsTold() throws IOException {
+    void errorsMapToTheirReasons() throws IOException {
         server.fault = request -> 503;
         assertEquals(Reason.UNREACHABLE, failure());
         server.fault = request -> request.startsWith("PUT") ? 507 : 0;
@@ -101,20 +101,20 @@ class S3BackupTest extends BackupContract {
     }
 
     @Test
-    void aWrongClockIsNotTakenForWrongCredentials() {
+    void clockSkewIsNotReportedAsBadCredentials() {
         server.fault = request -> 401;
         String refusal = assertThrows(BackupException.class, this::list).getMessage();
         assertTrue(refusal.contains("clock") && !refusal.contains("credentials"), refusal);
     }
 
     @Test
-    void backupThatEndsBeforeItsListDoesNotExistAndTheNextOneGoesOnFromThere() throws IOException {
+    void backupWithoutManifestIsAbsentAndTheNextResumesIt() throws IOException {
         server.fault = request -> request.startsWith("PUT prefix/backups/") ? 403 : 0;
         Node node = node();
         assertThrows(BackupException.class, () -> back(node));
         server.fault = request -> 0;
         assertEquals(List.of(), list());
-        Upload.Result next = back(node);
+        BackupCreator.Result next = back(node);
         assertEquals(0, next.files());
         assertEquals("two", restored(next.id()).get("store/2.seg"));
     }
@@ -122,19 +122,19 @@ class S3BackupTest extends BackupContract {
     /** For the target a process that was killed is one that sends no more. */
     @Test
     @Tag("long")
-    void whereverABackupEndsAllThatAreListedCanBeRestored() throws IOException {
+    void listedBackupsAreRestorableAfterAnyInterruption() throws IOException {
         Node node = node();
         String first = back(node).id();
         boolean whole = false;
-        for (int last = 1; !whole; last += Proof.of(6, 1, 1)) {
+        for (int last = 1; !whole; last += TestDepth.of(6, 1, 1)) {
             Files.writeString(
                     node.write("last.seg", "last " + last).take().data().resolve("tokens"), "token " + last);
             age(Duration.ofHours(25));
             AtomicInteger left = new AtomicInteger(last);
             server.fault = request -> left.getAndDecrement() > 0 ? 0 : 403;
             try (Repository repository = repository()) {
-                Upload.Result next = Upload.run(repository, node, Duration.ofHours(1), QUIET);
-                repository.sweep();
+                BackupCreator.Result next = BackupCreator.run(repository, node, Duration.ofHours(1), QUIET);
+                repository.collectGarbage();
                 whole = true;
                 assertEquals("last " + last, restored(next.id()).get("store/last.seg"));
             } catch (BackupException e) {
@@ -143,14 +143,14 @@ class S3BackupTest extends BackupContract {
             server.fault = request -> 0;
             try (Repository repository = repository()) {
                 assertTrue(repository.list().contains(first));
-                assertEquals(Map.of(), Verification.run(repository, repository.list(), QUIET));
-                repository.sweep(); // else there would be more and more to list
+                assertEquals(Map.of(), BackupVerifier.run(repository, repository.list(), QUIET));
+                repository.collectGarbage(); // else there would be more and more to list
             }
         }
     }
 
     @Test
-    void addressSaysWhereTheBucketIs() {
+    void addressIsParsedIntoBucketPrefixAndEndpoint() {
         S3Address amazon = S3Address.parse("s3://my.bucket/a/b/");
         assertEquals("a/b/", amazon.prefix());
         assertNull(amazon.endpoint());
@@ -177,7 +177,7 @@ class S3BackupTest extends BackupContract {
 
     /** Servers that are not Amazon's have the bucket in the path, wherever their address stands. */
     @Test
-    void whatWorksWithTheCommandLineOfAwsWorksHere() throws IOException {
+    void awsCliConfigurationIsAccepted() throws IOException {
         String endpoint = address().replaceFirst(".*endpoint=", "");
         String credentials = "\ufeff[default]\r\naws_access_key_id = key\r\naws_secret_access_key = secret\r\n";
         for (String config : List.of(
@@ -198,7 +198,7 @@ class S3BackupTest extends BackupContract {
     }
 
     @Test
-    void filesOfAwsThatSayNothingAreNamed() throws IOException {
+    void unusableAwsConfigFilesAreNamedInTheError() throws IOException {
         aws("", "aws_access_key_id = key\n".getBytes(UTF_8));
         BackupException refusal = assertThrows(BackupException.class, () -> Repository.open(address(), true));
         assertEquals(Reason.REFUSED, refusal.reason());
@@ -211,7 +211,7 @@ class S3BackupTest extends BackupContract {
 
     /** {@code IsTruncated} alone says whether there is more. */
     @Test
-    void aListEndsWhereTheServerSaysSo() throws IOException {
+    void listingEndsOnlyWhenTheServerSaysSo() throws IOException {
         Node node = node();
         for (int i = 0; i < 12; i++) {
             node.write(i + ".seg", "content " + i);
@@ -233,19 +233,19 @@ class S3BackupTest extends BackupContract {
 
     /** The connection may be gone by then, and the second request finds nothing to do. */
     @Test
-    void aFileWhosePartsWereJoinedWithoutAnAnswerIsThere() throws IOException {
-        Node node = node().write("1.seg", new byte[S3Target.PART + 1]);
+    void multipartCompletionSurvivesALostResponse() throws IOException {
+        Node node = node().write("1.seg", new byte[S3Target.PART_BYTES + 1]);
         AtomicInteger joins = new AtomicInteger();
         server.joined = () -> joins.incrementAndGet() == 1 ? 503 : 0;
         String id = back(node).id();
         assertEquals(2, joins.get());
         try (Repository repository = repository()) {
-            assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+            assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
         }
     }
 
     @Test
-    void anAnswerThatIsCutShortIsAskedForAgain() throws IOException {
+    void truncatedResponseIsRetried() throws IOException {
         String id = back(node()).id();
         for (int sent : new int[] {0, 20}) {
             Set<String> cut = ConcurrentHashMap.newKeySet();
@@ -253,14 +253,14 @@ class S3BackupTest extends BackupContract {
             assertEquals(Map.of("store/1.seg", "one", "store/2.seg", "two"), restored(id));
             cut.clear();
             try (Repository repository = repository()) {
-                assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+                assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
             }
         }
     }
 
     /** Whoever takes it for a list of nothing finds no backup that needs the files, and deletes them. */
     @Test
-    void aPageOfAProxyIsNoListOfNothing() throws IOException {
+    void proxyPageIsNotMistakenForAnEmptyListing() throws IOException {
         String id = back(node()).id();
         age(Duration.ofDays(2));
         for (int wrong = 0; wrong < 9; wrong++) {

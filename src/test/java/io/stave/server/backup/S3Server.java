@@ -39,8 +39,8 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * As much of S3 as backups use, on this machine: one bucket, which lies in a directory, a file an object. Checks
- * signatures and checksums, and fails when a test wants it to.
+ * A local fake of the S3 features that backups use: one bucket in a directory, with one file per object. It verifies
+ * signatures and checksums, and tests can inject faults.
  */
 public final class S3Server implements AutoCloseable {
 

@@ -10,16 +10,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.control.RecoveryProtocol;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.handoff.HandOffProtocol;
 import io.stave.server.cluster.members.Invitation;
 import io.stave.server.cluster.members.MembershipProtocol;
 import io.stave.server.cluster.members.StateProtocol;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
-import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.cluster.wire.Fields;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.PeerNetwork;
 import io.stave.server.service.ServiceException;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -32,20 +32,20 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node of a running cluster tells somebody who has no certificate. */
+/** Tests how a node of a running cluster responds to peers that have no certificate. */
 class AdmissionTest {
 
     @TempDir
     private static Path directory;
 
     private static Invitation invitation;
-    private static ReplicatedStore node;
+    private static ClusterService node;
 
     @BeforeAll
     static void found() throws Exception {
         Path data = directory.resolve("data"); // beside it, a node keeps a file too
-        invitation = Invitation.parse(Founding.found(data, "127.0.0.1:" + NetworkTest.freePort()));
-        node = ReplicatedStore.open(data, Map.of());
+        invitation = Invitation.parse(ClusterBootstrap.create(data, "127.0.0.1:" + NetworkTest.freePort()));
+        node = ClusterService.open(data, Map.of());
     }
 
     @AfterAll
@@ -56,14 +56,14 @@ class AdmissionTest {
     /** As somebody who has an invitation, and so can tell whom he speaks to. */
     private static Struct ask(String what, Struct fields) throws Exception {
         Endpoint member = invitation.member().getEndpoint();
-        try (Network stranger = new Network(null, invitation.forClient())) {
-            return new Control(stranger).ask(member, what, fields).get(1, TimeUnit.MINUTES);
+        try (PeerNetwork stranger = new PeerNetwork(null, invitation.forClient())) {
+            return new ControlPlane(stranger).ask(member, what, fields).get(1, TimeUnit.MINUTES);
         }
     }
 
     private static Struct secret(byte[] secret) {
         return Fields.concat(
-                Forms.encode(Forms.LATEST),
+                FeatureVersions.encode(FeatureVersions.LATEST),
                 Fields.of("secret", Base64.getEncoder().encodeToString(secret)));
     }
 
@@ -73,32 +73,34 @@ class AdmissionTest {
     }
 
     @Test
-    void onlyWhoHasAGoodSecretGetsTheKeyOfTheCluster() throws Exception {
+    void clusterKeyRequiresAValidSecret() throws Exception {
         byte[] good = invitation.secret();
-        assertFalse(Fields.text(ask(Control.JOIN, secret(good)), "key").isEmpty());
+        assertFalse(Fields.text(ask(ControlPlane.JOIN, secret(good)), "key").isEmpty());
         byte[] wrong = good.clone();
         wrong[wrong.length - 1]++;
-        for (Struct request :
-                List.of(secret(wrong), secret(new byte[0]), Fields.concat(Forms.encode(Forms.LATEST), Fields.of()))) {
-            String why = String.valueOf(refusal(Control.JOIN, request).getMessage());
+        for (Struct request : List.of(
+                secret(wrong),
+                secret(new byte[0]),
+                Fields.concat(FeatureVersions.encode(FeatureVersions.LATEST), Fields.of()))) {
+            String why = String.valueOf(refusal(ControlPlane.JOIN, request).getMessage());
             assertTrue(why.contains("the secret is not of this cluster"), why);
         }
     }
 
     /** Whoever believed it might switch a voter off. */
     @Test
-    void aNodeThatJoinsDoesNotSayThatOthersHaveLeft() throws Exception {
+    void joiningNodeDoesNotReportOthersAsRemoved() throws Exception {
         String founder = "127.0.0.1:" + NetworkTest.freePort();
-        String secret = Founding.found(directory.resolve("founder"), founder);
+        String secret = ClusterBootstrap.create(directory.resolve("founder"), founder);
         Path joining = directory.resolve("joining");
-        try (ReplicatedStore unused = ReplicatedStore.open(directory.resolve("founder"), Map.of())) {
-            Founding.join(joining, secret, "127.0.0.1:" + NetworkTest.freePort());
+        try (ClusterService unused = ClusterService.open(directory.resolve("founder"), Map.of())) {
+            ClusterBootstrap.join(joining, secret, "127.0.0.1:" + NetworkTest.freePort());
             try (ClusterClient client = new ClusterClient(joining)) {
                 TestNodes.until(() -> client.hasLeft("127.0.0.1:1"));
                 assertFalse(client.hasLeft(founder));
             }
         }
-        try (ReplicatedStore alone = ReplicatedStore.open(joining, Map.of());
+        try (ClusterService alone = ClusterService.open(joining, Map.of());
                 ClusterClient client = new ClusterClient(joining)) {
             assertEquals(1, alone.members().size(), "it knows of itself alone");
             assertFalse(client.hasLeft(founder));
@@ -107,20 +109,20 @@ class AdmissionTest {
 
     /** As one that was killed after the others had taken it in, and before it had noted that. */
     @Test
-    void aNodeThatWasRemovedWhileItJoinedStaysOut() throws Exception {
+    void nodeRemovedWhileJoiningStaysOut() throws Exception {
         Path first = directory.resolve("first");
         Path second = directory.resolve("second");
-        String secret = Founding.found(first, "127.0.0.1:" + NetworkTest.freePort());
-        try (ReplicatedStore founder = ReplicatedStore.open(first, Map.of());
+        String secret = ClusterBootstrap.create(first, "127.0.0.1:" + NetworkTest.freePort());
+        try (ClusterService founder = ClusterService.open(first, Map.of());
                 ClusterClient client = new ClusterClient(first)) {
-            Founding.join(second, secret, "127.0.0.1:" + NetworkTest.freePort());
+            ClusterBootstrap.join(second, secret, "127.0.0.1:" + NetworkTest.freePort());
             NodeFile joining = NodeFile.read(NodeDirectory.of(second));
-            try (ReplicatedStore other = ReplicatedStore.open(second, Map.of())) {
+            try (ClusterService other = ClusterService.open(second, Map.of())) {
                 TestNodes.until(() -> other.health().ready());
                 TestNodes.until(() -> isRemoved(client, TestNodes.address(other)));
             }
             joining.write(NodeDirectory.of(second));
-            try (ReplicatedStore other = ReplicatedStore.open(second, Map.of())) {
+            try (ClusterService other = ClusterService.open(second, Map.of())) {
                 TestNodes.until(() ->
                         other.health().ready() || other.health().problems().contains(NodeFile.State.REMOVED.reason()));
                 assertEquals(1, founder.member().members().size());
@@ -138,7 +140,7 @@ class AdmissionTest {
 
     /** The connection ends: an answer that refuses would come from whoever carries these out. */
     @Test
-    void whoHasNoCertificateCanAskForNothingElse() {
+    void peerWithoutCertificateCanOnlyJoin() {
         for (String request : List.of(
                 MembershipProtocol.REMOVE.name(),
                 StateProtocol.STATE.name(),

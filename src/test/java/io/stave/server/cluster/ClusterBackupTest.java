@@ -9,23 +9,23 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.server.backup.Progress;
+import io.stave.server.backup.BackupRestorer;
+import io.stave.server.backup.BackupVerifier;
+import io.stave.server.backup.ProgressCallback;
 import io.stave.server.backup.Repository;
-import io.stave.server.backup.Restoration;
 import io.stave.server.backup.StoredShard;
-import io.stave.server.backup.Verification;
 import io.stave.server.cluster.route.ShardMap.Part;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Download;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Value;
@@ -48,12 +48,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups of a cluster whose data is spread over several shards: three nodes in one process. */
+/** Tests backups of a sharded cluster of three in-process nodes. */
 @Timeout(600)
 class ClusterBackupTest {
 
     private static final String SERVER = "0123abcd";
-    private static final Progress QUIET = (done, total) -> {};
+    private static final ProgressCallback QUIET = (done, total) -> {};
     private static final int COUNTERS = 6;
     private static final int KEYS = 500;
     private static final long ALL = KEYS + COUNTERS + 1;
@@ -61,14 +61,14 @@ class ClusterBackupTest {
     @TempDir
     private Path directory;
 
-    private final List<ReplicatedStore> nodes = new ArrayList<>();
+    private final List<ClusterService> nodes = new ArrayList<>();
 
     @BeforeEach
     void start() throws Exception {
-        String invitation = Founding.found(directory.resolve("node0"), address());
+        String invitation = ClusterBootstrap.create(directory.resolve("node0"), address());
         nodes.add(open("node0"));
         for (int node = 1; node < 3; node++) {
-            Founding.join(directory.resolve("node" + node), invitation, address());
+            ClusterBootstrap.join(directory.resolve("node" + node), invitation, address());
             nodes.add(open("node" + node));
         }
         until(() -> nodes.stream().allMatch(node -> node.health().ready()));
@@ -78,17 +78,17 @@ class ClusterBackupTest {
         return "127.0.0.1:" + NetworkTest.freePort();
     }
 
-    private ReplicatedStore open(String name) throws IOException {
-        return ReplicatedStore.open(directory.resolve(name), Map.of());
+    private ClusterService open(String name) throws IOException {
+        return ClusterService.open(directory.resolve(name), Map.of());
     }
 
     @AfterEach
     void close() {
-        nodes.forEach(ReplicatedStore::close);
+        nodes.forEach(ClusterService::close);
     }
 
-    private static Key key(String name) {
-        return Key.of(Namespace.DEFAULT, name.getBytes(US_ASCII));
+    private static NamespacedKey key(String name) {
+        return NamespacedKey.of(Namespace.DEFAULT, name.getBytes(US_ASCII));
     }
 
     private static Result run(KeyValueService service, Command command) {
@@ -99,14 +99,14 @@ class ClusterBackupTest {
 
     private void divide(int count) {
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            TestNodes.insist(() -> client.divide(count));
+            TestNodes.insist(() -> client.split(count));
         } catch (IOException e) {
             throw new AssertionError(e);
         }
         until(() -> isDivided(nodes.get(0), count));
     }
 
-    private static String name(ReplicatedStore node) {
+    private static String name(ClusterService node) {
         return node.member().self().getEndpoint().toString();
     }
 
@@ -135,36 +135,36 @@ class ClusterBackupTest {
         return all;
     }
 
-    private static boolean isDivided(ReplicatedStore node, int count) {
+    private static boolean isDivided(ClusterService node, int count) {
         List<Part> parts = node.shards().map().shards();
         return parts.size() == count && parts.stream().allMatch(part -> part.parent() == 0 && part.into() == 0);
     }
 
-    private io.stave.server.backup.Upload.Result back(int node, Progress progress) {
+    private io.stave.server.backup.BackupCreator.Result back(int node, ProgressCallback progress) {
         try (Repository repository = Repository.open(directory.resolve("target").toString(), true)) {
             return nodes.get(node).backUp(repository, SERVER, Duration.ZERO, progress);
         }
     }
 
     /** Restores a backup for a server on its own, the second time without being ended in the middle. */
-    private LocalStore serve(String id) throws IOException {
+    private StandaloneService serve(String id) throws IOException {
         Path data = directory.resolve("restored-" + id);
         try (Repository repository = Repository.open(directory.resolve("target").toString(), false)) {
-            assertEquals(Map.of(), Verification.run(repository, List.of(id), QUIET));
+            assertEquals(Map.of(), BackupVerifier.run(repository, List.of(id), QUIET));
             assertThrows(
                     CancellationException.class,
-                    () -> Restoration.run(repository, repository.read(id), data, (done, total) -> {
+                    () -> BackupRestorer.run(repository, repository.read(id), data, (done, total) -> {
                         if (done > total / 2) {
                             throw new CancellationException();
                         }
                     }));
-            assertTrue(Restoration.isIncomplete(data));
-            Restoration.run(repository, repository.read(id), data, QUIET);
+            assertTrue(BackupRestorer.isIncomplete(data));
+            BackupRestorer.run(repository, repository.read(id), data, QUIET);
         }
-        return LocalStore.open(data.resolve("store"), Durability.OS, Map.of());
+        return StandaloneService.open(data.resolve("store"), Durability.OS, Map.of());
     }
 
-    private static void upload(KeyValueService service, Key key, byte[] value) {
+    private static void upload(KeyValueService service, NamespacedKey key, byte[] value) {
         try (Upload upload = service.upload(key, Consistency.QUORUM)) {
             for (int from = 0; from < value.length; from += Value.CHUNK_LENGTH) {
                 upload.add(Arrays.copyOfRange(value, from, Math.min(value.length, from + Value.CHUNK_LENGTH)))
@@ -178,7 +178,7 @@ class ClusterBackupTest {
     private List<CompletableFuture<Long>> count(AtomicBoolean over) {
         List<CompletableFuture<Long>> clients = new ArrayList<>();
         for (int i = 0; i < COUNTERS; i++) {
-            Key counter = key("counter" + i);
+            NamespacedKey counter = key("counter" + i);
             KeyValueService node = nodes.get(i % nodes.size());
             clients.add(CompletableFuture.supplyAsync(() -> {
                 long sum = 0;
@@ -193,7 +193,7 @@ class ClusterBackupTest {
 
     @Test
     @Tag("long")
-    void hasAllThatWasAcknowledgedAndBecomesAServerOrAClusterAgain() throws Exception {
+    void backupIsCompleteAndRestoresAsServerOrCluster() throws Exception {
         byte[] value = new byte[2 * Value.CHUNK_LENGTH + 5];
         new Random(1).nextBytes(value);
         upload(nodes.get(0), key("long"), value);
@@ -221,7 +221,7 @@ class ClusterBackupTest {
         over.set(true);
         List<Long> last = clients.stream().map(CompletableFuture::join).toList();
         for (int backup = 0; backup < backups.size(); backup++) {
-            try (LocalStore server = serve(backups.get(backup))) {
+            try (StandaloneService server = serve(backups.get(backup))) {
                 assertEquals(ALL, count(server));
                 List<Long> sums = sums(server);
                 for (int i = 0; i < COUNTERS; i++) {
@@ -231,7 +231,7 @@ class ClusterBackupTest {
             }
         }
         String whole = whileANodeStops();
-        try (LocalStore server = serve(whole)) {
+        try (StandaloneService server = serve(whole)) {
             assertEquals(last, sums(server));
             Value found = server.get(key("key7"), Consistency.QUORUM).join();
             assertEquals(expiry + 7, found.expiry(), 30_000.0, "the time of the log stops while a write waits");
@@ -239,10 +239,10 @@ class ClusterBackupTest {
             assertArrayEquals(value, read(server, "long"));
         }
         Path data = directory.resolve("restored-" + whole);
-        Founding.found(data, address());
-        try (ReplicatedStore again = ReplicatedStore.open(data, Map.of())) {
+        ClusterBootstrap.create(data, address());
+        try (ClusterService again = ClusterService.open(data, Map.of())) {
             until(() -> again.health().ready());
-            Key counter = key("counter1");
+            NamespacedKey counter = key("counter1");
             assertEquals(
                     nodes.get(0).get(counter, Consistency.QUORUM).join().version(),
                     again.get(counter, Consistency.QUORUM).join().version());
@@ -255,19 +255,19 @@ class ClusterBackupTest {
     /** Makes a backup while one of those stops that store it; returns its name. */
     private String whileANodeStops() throws IOException {
         var unused = back(1, QUIET); // The last one may be from before the division.
-        io.stave.server.backup.Upload.Result before = back(1, QUIET);
+        io.stave.server.backup.BackupCreator.Result before = back(1, QUIET);
         assertTrue(before.bytes() < before.backup().bytes() / 2, "only what is new is stored");
         String first = name(nodes.get(0)); // It may have stored all, if the others had no replica at the first try.
         String stopped = before.backup().shards().stream()
                 .map(StoredShard::node)
                 .min(Comparator.comparing(first::equals))
                 .orElseThrow();
-        ReplicatedStore stopping = nodes.stream()
+        ClusterService stopping = nodes.stream()
                 .filter(node -> name(node).equals(stopped))
                 .findFirst()
                 .orElseThrow();
         int asking = stopping == nodes.get(0) ? 1 : 0;
-        io.stave.server.backup.Upload.Result result = back(asking, (done, total) -> {
+        io.stave.server.backup.BackupCreator.Result result = back(asking, (done, total) -> {
             if (nodes.remove(stopping)) {
                 stopping.close();
             }

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.ChangesLostException;
 import io.stave.Durability;
-import io.stave.server.replica.feed.Position;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.feed.FeedPosition;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.ChangedKeys.ChangedKey;
 import io.stave.server.service.ChangedKeys.Query;
@@ -35,14 +35,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients follow the changes of a cluster, whichever node they ask, and whatever becomes of its shards. */
+/** Tests that clients can follow a cluster's changes through any node, across restarts and shard splits. */
 @Timeout(300)
 class ClusterChangesTest extends TestNodes {
 
     /** As long as a test may take, for somebody waits all through a division. */
     private static final int WAIT_MILLIS = 300_000;
 
-    private static final long PATIENCE_NANOS = 60_000_000_000L;
+    private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
     private CompletableFuture<ChangedKeys> ask(int node, String prefix, @Nullable String after, int wait) {
         return nodes.get(node).changes(new Query(Namespace.DEFAULT, prefix.getBytes(US_ASCII), after, 3, wait));
@@ -68,7 +68,7 @@ class ClusterChangesTest extends TestNodes {
         Map<String, Long> found = new TreeMap<>();
         String cursor = after;
         long began = System.nanoTime();
-        while (!found.entrySet().containsAll(expected.entrySet()) && System.nanoTime() - began < PATIENCE_NANOS) {
+        while (!found.entrySet().containsAll(expected.entrySet()) && System.nanoTime() - began < TIMEOUT_NANOS) {
             cursor = follow(node, prefix, cursor, found);
         }
         found.keySet().retainAll(expected.keySet()); // the cursor may be a little older than asking for it
@@ -95,7 +95,7 @@ class ClusterChangesTest extends TestNodes {
     }
 
     @Test
-    void cursorHoldsAtAnyNodeAfterRestartsAndDivisions() throws Exception {
+    void cursorIsValidOnAnyNodeAfterRestartsAndSplits() throws Exception {
         grow(3);
         awaitForms();
         for (int i = 0; i < 20; i++) {
@@ -168,10 +168,10 @@ class ClusterChangesTest extends TestNodes {
     }
 
     @Test
-    void cursorOfAServerHoldsWhenItHasBecomeACluster(@TempDir Path temporary) throws Exception {
+    void standaloneCursorStaysValidInACluster(@TempDir Path temporary) throws Exception {
         Path alone = Files.createDirectory(temporary.resolve("data")); // A node writes a note beside it.
         String cursor;
-        try (LocalStore server = LocalStore.open(alone.resolve("store"), Durability.SYNC, Map.of())) {
+        try (StandaloneService server = StandaloneService.open(alone.resolve("store"), Durability.SYNC, Map.of())) {
             write(server, new Put(key("before"), new byte[1]));
             write(server, new Put(key("gone"), new byte[1]));
             cursor = server.changes(new Query(Namespace.DEFAULT, new byte[0], null, 1, 0))
@@ -180,8 +180,8 @@ class ClusterChangesTest extends TestNodes {
             write(server, new Delete(key("gone")));
             write(server, new Put(key("new"), new byte[1]));
         }
-        String unused = Founding.found(alone, "127.0.0.1:" + NetworkTest.freePort());
-        try (ReplicatedStore cluster = ReplicatedStore.open(alone, Map.of())) {
+        String unused = ClusterBootstrap.create(alone, "127.0.0.1:" + NetworkTest.freePort());
+        try (ClusterService cluster = ClusterService.open(alone, Map.of())) {
             List<String> found = new ArrayList<>();
             until(() -> {
                 try {
@@ -200,16 +200,16 @@ class ClusterChangesTest extends TestNodes {
         }
     }
 
-    private static void write(LocalStore server, Command command) {
+    private static void write(StandaloneService server, Command command) {
         assertTrue(server.execute(Transaction.of(command), Consistency.QUORUM)
                 .join()
                 .applied());
     }
 
     @Test
-    void cursorOfOtherDataIsRefused() {
+    void cursorOfAnotherStoreIsRejected() {
         awaitForms();
-        String cursor = Position.of(4711, 5).encode();
+        String cursor = FeedPosition.of(4711, 5).encode();
         CompletionException refusal = assertThrows(
                 CompletionException.class, () -> ask(0, "", cursor, 0).join());
         assertInstanceOf(ChangesLostException.class, refusal.getCause());

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.server.service.Command.Get;
 import io.stave.server.service.Command.Put;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.ProcedureContract;
 import io.stave.server.service.Value;
@@ -28,25 +28,28 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Procedures in a cluster of three nodes, with one shard and then several: each node in turn gets a request. */
+/**
+ * Runs the procedure contract on three nodes, first with one shard and then with several. Requests go to the nodes
+ * round-robin.
+ */
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class ClusterProceduresTest {
 
     @TempDir
     private static Path directory;
 
-    private static final List<ReplicatedStore> NODES = new ArrayList<>();
+    private static final List<ClusterService> NODES = new ArrayList<>();
     private static int requests;
 
     @BeforeAll
     static void found() throws Exception {
-        String invitation = Founding.found(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
+        String invitation = ClusterBootstrap.create(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
         for (int i = 0; i < 3; i++) {
             Path data = directory.resolve("node" + i);
             if (i > 0) {
-                Founding.join(data, invitation, "127.0.0.1:" + NetworkTest.freePort());
+                ClusterBootstrap.join(data, invitation, "127.0.0.1:" + NetworkTest.freePort());
             }
-            ReplicatedStore node = ReplicatedStore.open(data, Map.of());
+            ClusterService node = ClusterService.open(data, Map.of());
             node.serve(ProcedureContract.PROCEDURE);
             NODES.add(node);
             TestNodes.until(() -> node.health().ready());
@@ -55,7 +58,7 @@ class ClusterProceduresTest {
 
     @AfterAll
     static void close() {
-        NODES.forEach(ReplicatedStore::close);
+        NODES.forEach(ClusterService::close);
         NODES.clear();
     }
 
@@ -73,8 +76,8 @@ class ClusterProceduresTest {
 
         /** Whoever begins to lead knows nothing of the turns of the one before. */
         @Test
-        void everyIncrementCountsOnceWhileOtherNodesBeginToLead() {
-            Key counter = Key.of(Namespace.DEFAULT, "{lead}counter".getBytes(UTF_8));
+        void incrementsApplyExactlyOnceAcrossLeaderChanges() {
+            NamespacedKey counter = NamespacedKey.of(Namespace.DEFAULT, "{lead}counter".getBytes(UTF_8));
             Call call = ProcedureContract.call(List.of(counter), data -> {
                 Value value = data.execute(List.of(new Get(counter))).result().value();
                 long number = value == null ? 0 : Long.parseLong(new String(value.bytes(), UTF_8));
@@ -86,8 +89,8 @@ class ClusterProceduresTest {
             for (int i = 0; i < 300; i++) {
                 all.add(next().call(List.of(call)));
                 if (i % 100 == 50) {
-                    NODES.stream().filter(node -> node.member().leads()).forEach(node -> node.member()
-                            .handOver(com.alipay.sofa.jraft.entity.PeerId.ANY_PEER, "the test wants it"));
+                    NODES.stream().filter(node -> node.member().isLeader()).forEach(node -> node.member()
+                            .transferLeadership(com.alipay.sofa.jraft.entity.PeerId.ANY_PEER, "the test wants it"));
                 }
             }
             long sure = all.stream()
@@ -114,7 +117,7 @@ class ClusterProceduresTest {
         @BeforeAll
         static void divide() throws IOException {
             try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-                TestNodes.insist(() -> client.divide(3));
+                TestNodes.insist(() -> client.split(3));
             }
             TestNodes.awaitShards(NODES, 3);
         }

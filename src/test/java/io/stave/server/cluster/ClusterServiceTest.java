@@ -2,10 +2,10 @@ package io.stave.server.cluster;
 
 import io.stave.server.service.Command;
 import io.stave.server.service.HashCommand.AddToField;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceContract;
 import io.stave.server.service.Transaction;
 import java.io.IOException;
@@ -22,27 +22,27 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestClassOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The service of a cluster that grows: each node in turn gets a request. */
+/** Runs the service contract on a growing cluster. Requests go to the nodes round-robin. */
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 class ClusterServiceTest {
 
     @TempDir
     private static Path directory;
 
-    private static final List<ReplicatedStore> NODES = new ArrayList<>();
+    private static final List<ClusterService> NODES = new ArrayList<>();
     private static String invitation;
     private static int requests;
 
     @BeforeAll
     static void found() throws Exception {
-        invitation = Founding.found(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
-        NODES.add(ReplicatedStore.open(directory.resolve("node0"), Map.of()));
+        invitation = ClusterBootstrap.create(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
+        NODES.add(ClusterService.open(directory.resolve("node0"), Map.of()));
         TestNodes.until(() -> hasHashes(0));
     }
 
     /** A node begins with strings alone, until it knows that all nodes can read hashes. */
     private static boolean hasHashes(int node) {
-        Command change = new AddToField(Key.of(Namespace.DEFAULT, new byte[1]), new byte[0], 1);
+        Command change = new AddToField(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[0], 1);
         try {
             return NODES.get(node)
                     .execute(Transaction.of(change), Consistency.QUORUM)
@@ -56,15 +56,15 @@ class ClusterServiceTest {
 
     private static void join(int node) throws IOException {
         Path data = directory.resolve("node" + node);
-        Founding.join(data, invitation, "127.0.0.1:" + NetworkTest.freePort());
-        ReplicatedStore joining = ReplicatedStore.open(data, Map.of());
+        ClusterBootstrap.join(data, invitation, "127.0.0.1:" + NetworkTest.freePort());
+        ClusterService joining = ClusterService.open(data, Map.of());
         NODES.add(joining);
         TestNodes.until(() -> joining.health().ready() && hasHashes(node));
     }
 
     @AfterAll
     static void close() {
-        NODES.forEach(ReplicatedStore::close);
+        NODES.forEach(ClusterService::close);
         NODES.clear();
     }
 
@@ -96,7 +96,7 @@ class ClusterServiceTest {
         @BeforeAll
         static void divide() throws IOException {
             try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-                TestNodes.insist(() -> client.divide(3));
+                TestNodes.insist(() -> client.split(3));
             }
             TestNodes.awaitShards(NODES, 3);
         }

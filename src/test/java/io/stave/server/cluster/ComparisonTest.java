@@ -5,29 +5,29 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.stave.server.cluster.group.Comparison;
-import io.stave.server.cluster.group.Comparison.Result;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.cluster.group.ReplicaDigestCheck;
+import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
 import io.stave.server.service.MemberState.Data;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Transaction;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Whose data is wrong. */
+/** Tests how replica digests identify a diverged replica. */
 class ComparisonTest {
 
     private static final PeerId A = new PeerId("a", 1);
     private static final PeerId B = new PeerId("b", 1);
     private static final PeerId C = new PeerId("c", 1);
 
-    private final Comparison comparison = new Comparison();
+    private final ReplicaDigestCheck comparison = new ReplicaDigestCheck();
 
     private boolean judge(Result a, Result b, Result c) {
-        return comparison.judge(Map.of(A, a, B, b, C, c), 1);
+        return comparison.evaluate(Map.of(A, a, B, b, C, c), 1);
     }
 
     private static Result at(long index, String digest) {
@@ -35,7 +35,7 @@ class ComparisonTest {
     }
 
     @Test
-    void whoDiffersFromAMajorityIsWrong() {
+    void replicaThatDiffersFromTheMajorityIsFlagged() {
         assertTrue(judge(at(7, "x"), at(7, "y"), at(7, "x")));
         assertEquals(Data.EQUAL, comparison.verdict(A).data());
         assertEquals(Data.DIFFERENT, comparison.verdict(B).data());
@@ -43,7 +43,7 @@ class ComparisonTest {
     }
 
     @Test
-    void nobodyIsJudgedByAnotherEntry() {
+    void digestsAtDifferentIndexesAreNotCompared() {
         assertTrue(judge(at(7, "x"), at(7, "x"), at(7, "x")));
         assertEquals(1, comparison.equalSince());
         assertFalse(judge(at(9, "z"), at(7, "x"), at(7, "x")), "two have not answered yet");
@@ -54,19 +54,20 @@ class ComparisonTest {
     }
 
     @Test
-    void withoutAMajorityNobodyIsWrongAloneAndAllAreSuspect() {
+    void allReplicasAreSuspectWithoutAMajority() {
         assertFalse(judge(at(7, "x"), at(7, "y"), at(7, "z")));
         assertEquals(Data.DIFFERENT, comparison.verdict(A).data());
     }
 
     @Test
-    void onlyTheRequestIsTakenForOne() {
-        byte[] request = TransactionForm.encode(Comparison.REQUEST);
-        TransactionForm.stamp(request, 123);
-        assertTrue(Comparison.isAskedFor(ByteBuffer.wrap(request)));
+    void onlyTheDigestRequestIsRecognizedAsOne() {
+        byte[] request = TransactionCodec.encode(ReplicaDigestCheck.REQUEST);
+        TransactionCodec.stamp(request, 123);
+        assertTrue(ReplicaDigestCheck.isRequest(ByteBuffer.wrap(request)));
         request[request.length - 5]++;
-        assertFalse(Comparison.isAskedFor(ByteBuffer.wrap(request)));
-        byte[] other = TransactionForm.encode(Transaction.of(new Command.Get(Key.of(Namespace.DEFAULT, new byte[1]))));
-        assertFalse(Comparison.isAskedFor(ByteBuffer.wrap(other)));
+        assertFalse(ReplicaDigestCheck.isRequest(ByteBuffer.wrap(request)));
+        byte[] other = TransactionCodec.encode(
+                Transaction.of(new Command.Get(NamespacedKey.of(Namespace.DEFAULT, new byte[1]))));
+        assertFalse(ReplicaDigestCheck.isRequest(ByteBuffer.wrap(other)));
     }
 }

@@ -9,7 +9,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A damaged replica that does not vote is never given a vote, so it has to make room for another one. */
+/** Tests that a damaged learner makes room for a replacement, since it will never be promoted. */
 @Timeout(600)
 class DamagedLearnerTest extends TestNodes {
 
@@ -19,7 +19,7 @@ class DamagedLearnerTest extends TestNodes {
     }
 
     @Test
-    void itStopsThoughNoVoterCouldBeSpared() throws IOException {
+    void damagedLearnerStopsEvenIfNoVoterCanBeSpared() throws IOException {
         join();
         until(() -> nodes.stream().allMatch(node -> node.member().learners().size() == 1));
         LocalShard learner = nodes.get(1).shards().home();

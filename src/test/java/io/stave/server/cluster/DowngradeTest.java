@@ -10,14 +10,14 @@ import com.alipay.sofa.jraft.rpc.RpcContext;
 import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.google.protobuf.Struct;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.members.StateProtocol;
 import io.stave.server.cluster.node.NodeDirectory;
-import io.stave.server.cluster.wire.Authority;
-import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.CertificateAuthority;
+import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.cluster.wire.Fields;
-import io.stave.server.cluster.wire.Listener;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.PeerNetwork;
+import io.stave.server.cluster.wire.PeerServer;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.MemberState.Participation;
@@ -43,16 +43,16 @@ class DowngradeTest extends TestNodes {
                         .count()
                 == 3);
         until(() -> nodes.stream()
-                .allMatch(node -> node.shards().home().context().node().forms().has(Forms.LATEST)));
+                .allMatch(node -> node.shards().home().context().node().forms().has(FeatureVersions.LATEST)));
         PeerId name = nodes.get(2).member().self();
         nodes.remove(2).close();
-        Authority authority = Authority.read(NodeDirectory.of(directory.resolve("node2")));
-        Struct report = Fields.of("name", name, "release", "0.2.0", "reads", Forms.HASHES);
+        CertificateAuthority authority = CertificateAuthority.read(NodeDirectory.of(directory.resolve("node2")));
+        Struct report = Fields.of("name", name, "release", "0.2.0", "reads", FeatureVersions.HASHES);
         AtomicInteger appends = new AtomicInteger();
-        try (Network old = new Network(authority.issue(name.getIp()))) {
-            Control control = new Control(old);
+        try (PeerNetwork old = new PeerNetwork(authority.issue(name.getIp()))) {
+            ControlPlane control = new ControlPlane(old);
             control.serve(StateProtocol.STATE.name(), asker -> CompletableFuture.completedFuture(report));
-            Listener listener = new Listener(old, name.getEndpoint());
+            PeerServer listener = new PeerServer(old, name.getEndpoint());
             listener.registerProcessor(control);
             listener.registerProcessor(new RpcProcessor<AppendEntriesRequest>() {
                 @Override

@@ -3,28 +3,28 @@ package io.stave.server.cluster;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.service.Command.Put;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.NamespacedKey;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Two nodes that are upgraded, while the third one is down and may come back with the first release. */
+/** Tests two upgraded nodes while the third is down and may return running the first release. */
 class FirstReleaseTest extends TestNodes {
 
     @Test
-    void theLogCatchesUpWithTheTimeOfDayAndNeverSaysThatItIsBehind() throws IOException {
+    void logCatchesUpWithTheWallClockAndRecordsNoOffset() throws IOException {
         grow(3);
-        until(() -> nodes.get(0).shards().home().context().node().forms().has(Forms.LATEST));
+        until(() -> nodes.get(0).shards().home().context().node().forms().has(FeatureVersions.LATEST));
         nodes.remove(2).close();
         awaitSilence(1);
-        Key agreed = Key.ofServers("reads");
-        once(0, new Put(agreed, Integer.toString(Forms.FIRST).getBytes(US_ASCII)));
+        NamespacedKey agreed = NamespacedKey.clusterRecord("reads");
+        once(0, new Put(agreed, Integer.toString(FeatureVersions.FIRST).getBytes(US_ASCII)));
         nodes.forEach(node -> node.get(agreed, Consistency.QUORUM).join());
-        nodes.forEach(ReplicatedStore::close);
+        nodes.forEach(ClusterService::close);
 
         ahead += TimeUnit.HOURS.toMillis(1);
         long timeOfDay = System.currentTimeMillis() + ahead;

@@ -17,9 +17,9 @@ import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
 import io.stave.server.service.HandOff;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.MemberState;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.Transaction;
@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
-/** Plain writes on nodes that do not reach a leader. */
+/** Tests hand-offs: unconditional writes accepted by a node that cannot reach a leader. */
 @Timeout(600)
 @TestMethodOrder(OrderAnnotation.class)
 class HandOffsTest extends TestNodes {
@@ -71,14 +71,14 @@ class HandOffsTest extends TestNodes {
 
     private void growAndAgree(int count) throws IOException {
         grow(count);
-        until(() -> nodes.stream().allMatch(ReplicatedStore::takesHandOffs));
+        until(() -> nodes.stream().allMatch(ClusterService::acceptsHandOffs));
     }
 
     /** Waits until each node has asked the others, and knows for how long it has not heard of them. */
     private void awaitAnswers() {
         until(() -> nodes.stream()
-                .allMatch(
-                        node -> node.takesHandOffs() && node.members().stream().allMatch(MemberState::answers)));
+                .allMatch(node ->
+                        node.acceptsHandOffs() && node.members().stream().allMatch(MemberState::answers)));
     }
 
     /** Has all groups be silent for long, until they are asked again. */
@@ -87,7 +87,7 @@ class HandOffsTest extends TestNodes {
     }
 
     @Test
-    void aNodeTakesWritesWithoutAMajorityAndBringsThemToTheOthers() throws IOException {
+    void writesAcceptedWithoutAMajorityAreDeliveredLater() throws IOException {
         growAndAgree(2);
         run(0, put("changed", "old"));
         run(0, put("deleted", "old"));
@@ -116,7 +116,7 @@ class HandOffsTest extends TestNodes {
 
     /** The time of the log stood still while nobody led, when the node that was left alone counted on. */
     @Test
-    void whatWasWrittenAfterAllWereDownStays() throws IOException {
+    void writeAfterAFullOutageIsNotOverwritten() throws IOException {
         growAndAgree(3);
         int refused = store(0).refusedCount();
         run(0, put("k", "first"));
@@ -129,7 +129,7 @@ class HandOffsTest extends TestNodes {
         nodes.add(open(2));
         awaitReady(nodes);
         once(0, put("k", "newer"));
-        ReplicatedStore alone = open(0);
+        ClusterService alone = open(0);
         nodes.add(0, alone);
         until(() -> store(0).waitingCount() == 0);
         assertEquals("newer", get(1, "k", Consistency.QUORUM));
@@ -150,7 +150,7 @@ class HandOffsTest extends TestNodes {
     }
 
     @Test
-    void anotherNodeKeepsACopyUntilTheFirstIsDone() throws IOException {
+    void peerKeepsACopyUntilTheHandOffIsDelivered() throws IOException {
         growAndAgree(2);
         Result taken;
         do { // again if a leader was asked just then, or the other node is slow
@@ -163,9 +163,9 @@ class HandOffsTest extends TestNodes {
     }
 
     @Test
-    void aLaterWriteByTheSameNodeTakesItsPlace() throws IOException {
-        until(() -> nodes.get(0).takesHandOffs());
-        Item before = store(0).take("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
+    void laterWriteThroughTheSameNodeSupersedesAHandOff() throws IOException {
+        until(() -> nodes.get(0).acceptsHandOffs());
+        Item before = store(0).accept("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
         run(0, put("k", "next"));
         assertEquals(0, store(0).waitingCount());
         assertFalse(store(0).refuse(before, "it came later"));
@@ -176,9 +176,9 @@ class HandOffsTest extends TestNodes {
     /** The cluster has it, whatever has become of what was kept before. */
     @Test
     @Order(Integer.MAX_VALUE) // What was kept before stays on the disk.
-    void aLaterWriteDoesNotNeedTheDiskOfTheNodeThatItPasses() {
-        until(() -> nodes.get(0).takesHandOffs());
-        Item unused = store(0).take("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
+    void supersedingWriteDoesNotWaitForTheLocalDisk() {
+        until(() -> nodes.get(0).acceptsHandOffs());
+        Item unused = store(0).accept("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
         CompletableFuture<Outcome> next = nodes.get(0).execute(Transaction.of(put("k", "next")), Consistency.QUORUM);
         store(0).close();
         assertTrue(next.join().applied());
@@ -188,16 +188,16 @@ class HandOffsTest extends TestNodes {
 
     @Test
     @Order(Integer.MAX_VALUE - 1) // The others want two nodes.
-    void whatComesTooLateStaysWithTheNode() throws IOException {
+    void rejectedHandOffStaysOnItsNode() throws IOException {
         growAndAgree(3);
         awaitAnswers();
         run(0, put("k", "old"));
-        Key key = key("k");
+        NamespacedKey key = key("k");
         nodes.get(2).network().close();
         // Else the leader would not note the delete, for no node takes writes so soon.
         until(() -> nodes.subList(0, 2).stream()
                 .allMatch(node -> node.members().stream().anyMatch(member -> !member.answers())));
-        until(() -> nodes.subList(0, 2).stream().anyMatch(node -> node.member().leads()));
+        until(() -> nodes.subList(0, 2).stream().anyMatch(node -> node.member().isLeader()));
         waitLong();
         assertEquals(Status.HANDED_OFF, one(2, put("k", "late")).status());
         assertFalse(nodes.get(0)
@@ -228,10 +228,10 @@ class HandOffsTest extends TestNodes {
     /** Each write is on two disks, and the node that has taken them is down when a leader is there again. */
     @Test
     @Tag("long")
-    void anotherNodeBringsWhatOneHasTakenThatIsDown() throws Exception {
+    void peerDeliversTheHandOffsOfADownNode() throws Exception {
         beginAnew();
         growAndAgree(3);
-        ReplicatedStore taker = nodes.remove(2);
+        ClusterService taker = nodes.remove(2);
         String name = taker.member().self().toString();
         taker.close();
         long now = logTime();
@@ -264,12 +264,12 @@ class HandOffsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void whatWasNotAppliedIsListedOnce() throws Exception {
+    void unappliedHandOffIsListedOnce() throws Exception {
         beginAnew();
         growAndAgree(3);
         long now = logTime();
         run(0, put("k", "next"));
-        ReplicatedStore taker = nodes.remove(2);
+        ClusterService taker = nodes.remove(2);
         Item late = Item.of(taker.member().self().toString(), new HandOff(put("k", "late"), now, now, 0));
         taker.close();
         awaitSilence(1);
@@ -285,7 +285,7 @@ class HandOffsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void noneIsLostWhileTheDataIsDivided() throws Exception {
+    void noHandOffIsLostDuringASplit() throws Exception {
         beginAnew();
         growAndAgree(2);
         nodes.remove(1).close();

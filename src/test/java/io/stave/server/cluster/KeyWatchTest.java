@@ -7,7 +7,7 @@ import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What is done to the keys of a cluster is told once, by the node that leads. */
+/** Tests that each key event in a cluster is emitted once, by the leader. */
 @Timeout(600)
 class KeyWatchTest extends TestNodes {
 
@@ -25,12 +25,12 @@ class KeyWatchTest extends TestNodes {
     }
 
     @Test
-    void theNextLeaderTellsWhatExpires() throws Exception {
+    void newLeaderEmitsExpiryEvents() throws Exception {
         beginAnew();
         grow(3);
         putExpiring("before anybody listened", 1);
         List<Long> counted = new CopyOnWriteArrayList<>();
-        List<Key> expired = new CopyOnWriteArrayList<>();
+        List<NamespacedKey> expired = new CopyOnWriteArrayList<>();
         nodes.forEach(node -> node.listen(
                 (transaction, outcome) -> {
                     if (transaction.commands().stream().anyMatch(Add.class::isInstance)) {
@@ -49,7 +49,7 @@ class KeyWatchTest extends TestNodes {
         putExpiring("renewed", 1);
         putExpiring("renewed", 10);
         putExpiring("last", 2);
-        ReplicatedStore first = leader();
+        ClusterService first = leader();
         nodes.remove(first);
         first.close();
         assertEquals(11, run(0, new Add(key("counter"), 1)));

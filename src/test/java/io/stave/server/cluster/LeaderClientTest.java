@@ -11,15 +11,15 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import io.stave.server.cluster.group.NodeContext;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.route.Freshness;
 import io.stave.server.cluster.route.LeaderClient;
 import io.stave.server.cluster.route.LeaderService;
 import io.stave.server.cluster.route.RemoteShard;
 import io.stave.server.cluster.route.ShardClient;
-import io.stave.server.cluster.wire.Authority;
-import io.stave.server.cluster.wire.Listener;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.CertificateAuthority;
+import io.stave.server.cluster.wire.PeerNetwork;
+import io.stave.server.cluster.wire.PeerServer;
 import io.stave.server.replica.codec.OutcomeCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
@@ -27,8 +27,8 @@ import io.stave.server.service.Command.Put;
 import io.stave.server.service.Hash;
 import io.stave.server.service.Hash.Field;
 import io.stave.server.service.HashCommand.AddToField;
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node hears of a write that it has passed on. */
+/** Tests the outcome that a node reports for a write forwarded to the leader. */
 class LeaderClientTest {
 
     private static Reason refusal(CompletableFuture<Attempt<Outcome>> taken) throws IOException {
@@ -60,7 +60,7 @@ class LeaderClientTest {
 
     /** Or it would be sent again, and count twice. */
     @Test
-    void aWriteWhoseAnswerIsLostDoesNotLookAsIfNothingWasDone() throws IOException {
+    void lostResponseReportsAnUnknownOutcome() throws IOException {
         Attempt<Outcome> unsendable = Attempt.done(null);
         assertEquals(Reason.OUTCOME_UNKNOWN, refusal(CompletableFuture.completedFuture(unsendable)));
         assertEquals(Reason.OUTCOME_UNKNOWN, refusal(CompletableFuture.failedFuture(new OutOfMemoryError())));
@@ -75,35 +75,37 @@ class LeaderClientTest {
 
     /** Or whoever has asked for it would look for another replica, and write once more. */
     @Test
-    void aWriteIsNotToBeSentElsewhereWhenTheReplicaMovesBeforeAllHaveConfirmedIt(@TempDir Path directory)
-            throws IOException {
-        NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
-        try (Network network = new Network(Authority.create().issue("127.0.0.1"))) {
+    void writeIsNotRetriedIfTheReplicaMovesDuringConfirmation(@TempDir Path directory) throws IOException {
+        NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
+        try (PeerNetwork network = new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"))) {
             Freshness freshness = new Freshness(new ShardClient(network::call, 2), node, () -> {
                 throw new ServiceException(Reason.MOVED, "ask another");
             });
             CompletionException failure = assertThrows(
-                    CompletionException.class, () -> freshness.everywhere().join());
-            assertEquals(Reason.OUTCOME_UNKNOWN, RemoteShard.refusal(failure).reason());
+                    CompletionException.class,
+                    () -> freshness.awaitAllReplicas().join());
+            assertEquals(
+                    Reason.OUTCOME_UNKNOWN,
+                    RemoteShard.toServiceException(failure).reason());
         }
     }
 
     private static Reason refusal(LeaderClient leader, @Nullable Idempotency name) {
-        Put put = new Put(Key.of(Namespace.DEFAULT, new byte[1]), new byte[1]);
+        Put put = new Put(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[1]);
         Transaction write = new Transaction(List.of(put), List.of(), false, name);
         CompletionException failure = assertThrows(
                 CompletionException.class, () -> leader.execute(write).join());
-        return RemoteShard.refusal(failure).reason();
+        return RemoteShard.toServiceException(failure).reason();
     }
 
     /** A log with hashes would stop the nodes that cannot read them. */
     @Test
-    void thereAreNoHashesUntilAllNodesKnowThem(@TempDir Path directory) throws IOException {
-        NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
-        Key key = Key.of(Namespace.DEFAULT, new byte[1]);
+    void hashesAreRejectedUntilAllNodesSupportThem(@TempDir Path directory) throws IOException {
+        NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
+        NamespacedKey key = NamespacedKey.of(Namespace.DEFAULT, new byte[1]);
         AddToField add = new AddToField(key, new byte[1], 1);
         Put put = new Put(key, Hash.of(List.of(new Field(new byte[1], new byte[1]))), Value.NEVER);
-        try (Network network = new Network(Authority.create().issue("127.0.0.1"))) {
+        try (PeerNetwork network = new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"))) {
             LeaderClient client = new LeaderClient(
                     new ShardClient(network::call, 2),
                     node,
@@ -115,21 +117,24 @@ class LeaderClientTest {
                 CompletionException failure =
                         assertThrows(CompletionException.class, () -> client.execute(Transaction.of(change))
                                 .join());
-                assertEquals(Reason.UNAVAILABLE, RemoteShard.refusal(failure).reason(), failure::toString);
+                assertEquals(
+                        Reason.UNAVAILABLE,
+                        RemoteShard.toServiceException(failure).reason(),
+                        failure::toString);
             }
         }
     }
 
     /** The first may have been taken, though its answer was lost. */
     @Test
-    void aRefusalOfTheSecondTryDoesNotSayThatNothingWasWritten(@TempDir Path directory) throws IOException {
+    void rejectedRetryDoesNotClaimNothingWasWritten(@TempDir Path directory) throws IOException {
         Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
         AtomicInteger tries = new AtomicInteger();
         AtomicReference<Reason> later = new AtomicReference<>(Reason.DISK_FULL);
         Idempotency once = new Idempotency(Namespace.DEFAULT, new byte[1], new byte[32]);
-        NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
-        try (Network network = new Network(Authority.create().issue("127.0.0.1"))) {
-            Listener listener = new Listener(network, at);
+        NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
+        try (PeerNetwork network = new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"))) {
+            PeerServer listener = new PeerServer(network, at);
             listener.registerProcessor(new RpcProcessor<BytesValue>() {
                 @Override
                 public void handleRequest(RpcContext context, BytesValue request) {
@@ -158,15 +163,15 @@ class LeaderClientTest {
 
     /** Or its client would wait for ever, and what it takes here would be lost to others. */
     @Test
-    void aWriteForWhichThereIsNoMemoryEnds(@TempDir Path directory) throws IOException {
-        NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
+    void outOfMemoryFailsTheWrite(@TempDir Path directory) throws IOException {
+        NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
         PeerId peer = new PeerId(new Endpoint("127.0.0.1", 1), 0) {
             @Override
             public Endpoint getEndpoint() {
                 throw new OutOfMemoryError();
             }
         };
-        try (Network network = new Network(Authority.create().issue("127.0.0.1"))) {
+        try (PeerNetwork network = new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"))) {
             ShardClient client = new ShardClient(network::call, 2);
             LeaderClient unsure = new LeaderClient(client, node, () -> peer, null);
             assertEquals(Reason.OUTCOME_UNKNOWN, refusal(unsure, null), "it may be on its way");

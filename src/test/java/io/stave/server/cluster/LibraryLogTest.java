@@ -9,7 +9,7 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.Test;
 
-/** What an operator sees of the libraries. */
+/** Tests which log messages of third-party libraries reach the operator. */
 class LibraryLogTest {
 
     private final List<String> seen = new ArrayList<>();
@@ -41,13 +41,13 @@ class LibraryLogTest {
     }
 
     @Test
-    void theEngineSaysWhatIsBrokenAndNotWhoIsDown() {
+    void jraftLogsErrorsButNotConnectionFailures() {
         log("com.alipay.sofa.jraft.Some");
         assertEquals(List.of("SEVERE broken 3"), seen);
     }
 
     @Test
-    void othersWarnToo() {
+    void otherLibrariesAlsoLogWarnings() {
         log("org.example.Some");
         assertEquals(List.of("WARNING careful 2", "SEVERE broken 3", "SEVERE Fail to connect 10.0.0.1"), seen);
     }

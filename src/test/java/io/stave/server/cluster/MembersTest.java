@@ -18,18 +18,18 @@ import io.stave.Options;
 import io.stave.Snapshot;
 import io.stave.Stave;
 import io.stave.StoreIOException;
-import io.stave.server.cluster.group.ReplicaMachine;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.group.ReplicaStateMachine;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.MemberState.Data;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -56,17 +56,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What nodes know of each other, and do about it: three in one process, on machines that can go wrong. */
+/** Tests how nodes monitor each other and react, with three in-process nodes on hosts with injectable faults. */
 @Timeout(600)
 class MembersTest {
 
     private static final int COUNT = 3;
     private static final long PLENTY = 1L << 40;
     private static final long DAY_MILLIS = 86_400_000;
-    private static final Key KEY = key("key");
+    private static final NamespacedKey KEY = key("key");
 
     /** A machine with a clock and a disk of its own. */
-    private static final class Box implements Machine {
+    private static final class TestHost implements NodeHost {
         private volatile long ahead;
         private volatile long usable = PLENTY;
         private volatile boolean hangs;
@@ -115,11 +115,11 @@ class MembersTest {
 
     private static final List<String> ADDRESSES = new ArrayList<>();
     private static String invitation;
-    private static final List<Box> MACHINES = new ArrayList<>();
-    private static final List<ReplicatedStore> NODES = new ArrayList<>();
+    private static final List<TestHost> MACHINES = new ArrayList<>();
+    private static final List<ClusterService> NODES = new ArrayList<>();
 
-    private static Key key(String name) {
-        return Key.of(Namespace.DEFAULT, name.getBytes(US_ASCII));
+    private static NamespacedKey key(String name) {
+        return NamespacedKey.of(Namespace.DEFAULT, name.getBytes(US_ASCII));
     }
 
     private static byte[] bytes(String text) {
@@ -131,9 +131,9 @@ class MembersTest {
     static void found() throws Exception {
         for (int node = 0; node < COUNT; node++) {
             ADDRESSES.add("127.0.0.1:" + NetworkTest.freePort());
-            MACHINES.add(new Box());
+            MACHINES.add(new TestHost());
         }
-        invitation = Founding.found(root(0), ADDRESSES.get(0));
+        invitation = ClusterBootstrap.create(root(0), ADDRESSES.get(0));
         NODES.add(open(0));
         for (int node = 1; node < COUNT; node++) {
             NODES.add(join(node));
@@ -142,9 +142,9 @@ class MembersTest {
         until(() -> NODES.stream().allMatch(node -> all(node.members(), member -> member.behind() == 0)));
     }
 
-    private static ReplicatedStore join(int node) throws IOException {
-        Founding.join(root(node), invitation, ADDRESSES.get(node));
-        ReplicatedStore joining = open(node);
+    private static ClusterService join(int node) throws IOException {
+        ClusterBootstrap.join(root(node), invitation, ADDRESSES.get(node));
+        ClusterService joining = open(node);
         until(() -> joining.health().ready());
         return joining;
     }
@@ -152,7 +152,7 @@ class MembersTest {
     @AfterAll
     static void close() {
         MACHINES.forEach(machine -> machine.hangs = false); // a test that has failed leaves it so
-        NODES.forEach(ReplicatedStore::close);
+        NODES.forEach(ClusterService::close);
         NODES.clear();
     }
 
@@ -172,8 +172,8 @@ class MembersTest {
         return directory.resolve("node" + node);
     }
 
-    private static ReplicatedStore open(int node) throws IOException {
-        return ReplicatedStore.open(root(node), MACHINES.get(node), Map.of(), "");
+    private static ClusterService open(int node) throws IOException {
+        return ClusterService.open(root(node), MACHINES.get(node), Map.of(), "");
     }
 
     private static boolean all(List<MemberState> members, Predicate<MemberState> what) {
@@ -201,7 +201,7 @@ class MembersTest {
         int[] leader = {-1};
         until(() -> {
             leader[0] = IntStream.range(0, COUNT)
-                    .filter(node -> NODES.get(node).member().leads())
+                    .filter(node -> NODES.get(node).member().isLeader())
                     .findFirst()
                     .orElse(-1);
             return leader[0] >= 0;
@@ -217,7 +217,7 @@ class MembersTest {
     }
 
     @Test
-    void eachKnowsHowTheOthersAre() throws IOException {
+    void nodesSeeEachOthersStatus() throws IOException {
         NODES.get(1).announce("one:7379", "one:6379");
         until(() -> seen(0, 1).http().equals("one:7379") && seen(2, 1).redis().equals("one:6379"));
         until(() -> NODES.stream().allMatch(node -> node.members().stream()
@@ -238,7 +238,7 @@ class MembersTest {
     }
 
     @Test
-    void putsWaitWhileMostDisksAreFullAndDeletesDoNot() {
+    void mostlyFullDisksBlockPutsButNotDeletes() {
         int leader = leader();
         int full = (leader + 1) % COUNT;
         int fullLater = (leader + 2) % COUNT;
@@ -250,7 +250,7 @@ class MembersTest {
         until(() -> refusal(leader) == Reason.DISK_FULL);
         assertTrue(run(leader, new Delete(KEY)).done());
         assertTrue(
-                run(leader, new Put(Key.ofServers("removed/nobody"), bytes("v")))
+                run(leader, new Put(NamespacedKey.clusterRecord("removed/nobody"), bytes("v")))
                         .done(),
                 "else no larger node could come");
 
@@ -261,10 +261,10 @@ class MembersTest {
 
     @Test
     @Tag("long")
-    void aLeaderWithoutSpaceHasAnotherLead() {
+    void leaderWithAFullDiskTransfersLeadership() {
         int leader = leader();
         MACHINES.get(leader).usable = 0;
-        until(() -> !NODES.get(leader).member().leads() && leader() != leader);
+        until(() -> !NODES.get(leader).member().isLeader() && leader() != leader);
         until(() -> refusal(leader) == null);
         MACHINES.get(leader).usable = PLENTY;
     }
@@ -272,7 +272,7 @@ class MembersTest {
     /** The snapshot that lets the log be cut takes the place of the one before. */
     @Test
     @Tag("long")
-    void theLogIsCutWhileSpaceIsShort() throws IOException {
+    void logIsCompactedWhileDiskSpaceIsLow() throws IOException {
         int follower = (leader() + 1) % COUNT;
         run(follower, new Put(KEY, bytes("w")));
         MACHINES.get(follower).usable = 0;
@@ -294,12 +294,12 @@ class MembersTest {
 
     @Test
     @Tag("long")
-    void aLeaderWhoseDiskHangsHasAnotherLead() {
+    void leaderWithAHungDiskTransfersLeadership() {
         int leader = leader();
         int other = (leader + 1) % COUNT;
         MACHINES.get(leader).hangs = true;
         assertTrue(run(other, new Put(KEY, bytes("v"))).done(), "the others have it");
-        until(() -> !NODES.get(leader).member().leads() && leader() != leader);
+        until(() -> !NODES.get(leader).member().isLeader() && leader() != leader);
         until(() -> refusal(other) == null);
         until(() -> seen(other, leader).problem().contains("disk"));
         assertFalse(NODES.get(leader).health().ready());
@@ -309,7 +309,7 @@ class MembersTest {
 
     @Test
     @Tag("long")
-    void aNodeWhoseDiskFailsIsOutUntilItWorks() {
+    void nodeWithAFailingDiskIsOutUntilItRecovers() {
         int failing = leader();
         int other = (failing + 1) % COUNT;
         MACHINES.get(failing).fails = true;
@@ -322,14 +322,14 @@ class MembersTest {
     }
 
     @Test
-    void aWrongClockLetsNoKeyExpire() {
+    void wrongClockDoesNotExpireKeys() {
         int leader = leader();
         long later = System.currentTimeMillis() + DAY_MILLIS / 2;
         run(leader, new Put(KEY, bytes("v"), null, later, Condition.NONE, false));
         MACHINES.get(leader).ahead = DAY_MILLIS;
         until(() -> seen(leader, leader).clockMillis() > DAY_MILLIS / 2);
         run(leader, new Put(key("other"), bytes("v")));
-        for (ReplicatedStore node : NODES) {
+        for (ClusterService node : NODES) {
             assertNotNull(node.get(KEY, Consistency.QUORUM).join());
         }
         MACHINES.get(leader).ahead = 0;
@@ -337,12 +337,12 @@ class MembersTest {
 
     @Test
     @Tag("long")
-    void aReplicaThatDiffersIsStoppedUntilItJoinsAgain() throws IOException {
+    void divergedReplicaIsStoppedUntilItRejoins() throws IOException {
         assertTrue(all(NODES.get(0).compare().join(), member -> member.data() == Data.EQUAL));
 
         int odd = 1;
         NODES.get(odd).close();
-        try (Stave behindItsBack = Stave.open(ReplicaMachine.data(NodeDirectory.of(root(odd))))) {
+        try (Stave behindItsBack = Stave.open(ReplicaStateMachine.data(NodeDirectory.of(root(odd))))) {
             byte[] stored = key(behindItsBack);
             byte[] value = behindItsBack.get(stored);
             value[value.length - 1]++;
@@ -355,7 +355,7 @@ class MembersTest {
         until(() -> !seen(0, odd).problem().isEmpty());
         assertEquals(Data.EQUAL, seen(0, 2).data());
         for (int start = 0; start < 2; start++) {
-            ReplicatedStore stopped = NODES.get(odd);
+            ClusterService stopped = NODES.get(odd);
             assertFalse(stopped.health().ready());
             assertThrows(CompletionException.class, () -> stopped.get(KEY, Consistency.ONE)
                     .join());
@@ -375,14 +375,14 @@ class MembersTest {
 
     @Test
     @Tag("long")
-    void aReplicaWhoseDiskReturnsDamagedDataIsStopped() throws IOException {
+    void replicaThatReadsCorruptDataIsStopped() throws IOException {
         byte[] value = bytes("a value that is long enough to be found in a file");
         NODES.get(0)
                 .execute(Transaction.of(new Put(KEY, value)), Consistency.ALL)
                 .join();
         int damaged = 1; // not that with whose address the others join
         NODES.get(damaged).close();
-        try (Stream<Path> files = Files.list(ReplicaMachine.data(NodeDirectory.of(root(damaged))))) {
+        try (Stream<Path> files = Files.list(ReplicaStateMachine.data(NodeDirectory.of(root(damaged))))) {
             for (Path file :
                     files.filter(one -> one.toString().endsWith(".seg")).toList()) {
                 String content = Files.readString(file, ISO_8859_1);

@@ -11,13 +11,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.Struct;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.machine.Directories;
-import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.members.LocalMembership;
 import io.stave.server.cluster.members.StateProtocol.Introduction;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.node.NodeFile;
-import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Put;
@@ -39,13 +39,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
-/** Nodes that leave, are lost, or come back, where that could cost what the others need. */
+/** Tests nodes that leave, are lost or return in situations that could endanger the quorum or the data. */
 @Timeout(600)
 @TestMethodOrder(OrderAnnotation.class)
 class MembershipTest extends TestNodes {
 
-    static Struct ask(ReplicatedStore by, ReplicatedStore node, String what, Struct fields) {
-        return new Control(by.network())
+    static Struct ask(ClusterService by, ClusterService node, String what, Struct fields) {
+        return new ControlPlane(by.network())
                 .ask(node.member().self().getEndpoint(), what, fields)
                 .join();
     }
@@ -53,17 +53,17 @@ class MembershipTest extends TestNodes {
     /** Else the new one would know nobody whom it could ask to take it in. */
     @Test
     @Order(1) // while there is one
-    void whoAsksANodeThatIsJoiningItselfHearsOfTheMembers() throws IOException {
+    void joiningNodeRefersCallersToTheMembers() throws IOException {
         PeerId member = nodes.get(0).member().self();
         Path joining = directory.resolve("node1");
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            Founding.join(joining, client.invite(), "127.0.0.1:" + NetworkTest.freePort());
+            ClusterBootstrap.join(joining, client.invite(), "127.0.0.1:" + NetworkTest.freePort());
         }
         nodes.get(0).close();
         nodes.add(open(1));
         Path next = directory.resolve("next");
         try (ClusterClient client = new ClusterClient(joining)) {
-            Founding.join(next, client.invite(), "127.0.0.1:" + NetworkTest.freePort());
+            ClusterBootstrap.join(next, client.invite(), "127.0.0.1:" + NetworkTest.freePort());
         }
         assertEquals(List.of(member), NodeFile.read(NodeDirectory.of(next)).members());
         nodes.set(0, open(0));
@@ -72,10 +72,10 @@ class MembershipTest extends TestNodes {
 
     /** The coordinator of the shards may ask for a replica again that has just been taken in. */
     @Test
-    void theLogIsShortenedThoughANodeIsAddedThatIsAMemberAlready() throws IOException {
+    void addingAnExistingMemberDoesNotBlockLogCompaction() throws IOException {
         grow(2);
-        ReplicatedStore leader = leader();
-        for (ReplicatedStore node : nodes) {
+        ClusterService leader = leader();
+        for (ClusterService node : nodes) {
             CompletableFuture<?> added = leader.member().add(node.member().self());
             assertThrows(CompletionException.class, added::join);
         }
@@ -85,9 +85,9 @@ class MembershipTest extends TestNodes {
     /** The step was planned when the other one still answered, or did not count as silent yet. */
     @Test
     @Order(Integer.MAX_VALUE - 2) // among three
-    void ofThreeVotersNoneLeavesWhenAnotherHasJustFailed() throws IOException {
+    void noneOfThreeVotersLeavesRightAfterAFailure() throws IOException {
         grow(3);
-        ReplicatedStore leader = leader();
+        ClusterService leader = leader();
         int failed = (nodes.indexOf(leader) + 1) % 3;
         PeerId leaving = nodes.get((failed + 1) % 3).member().self();
         until(() -> leader.member().voters().size() == 3 && !leader.member().isAdding());
@@ -103,13 +103,13 @@ class MembershipTest extends TestNodes {
 
     /** Whoever types the command where a node has failed. */
     @Test
-    void aNewNodeIsSentToOneThatAnswersAndStays() throws IOException {
+    void newNodeIsDirectedToALiveNodeThatIsNotLeaving() throws IOException {
         grow(2);
         String stays = address(nodes.get(0));
         String leaves = address(nodes.get(1));
         try (ClusterClient client = new ClusterClient(directory.resolve("node1"))) {
             until(() -> client.invite().startsWith(leaves + "/"));
-            assertTrue(client.inviteInPlaceOf(leaves).startsWith(stays + "/"));
+            assertTrue(client.inviteReplacement(leaves).startsWith(stays + "/"));
             nodes.get(1).close();
             assertTrue(client.invite().startsWith(stays + "/"));
             nodes.get(0).close();
@@ -121,11 +121,12 @@ class MembershipTest extends TestNodes {
 
     /** Such as with a command that was copied from the machine of a member, with the name of that. */
     @Test
-    void aMemberThatAnswersDoesNotLeaveForWhoNamesItsAddress() throws IOException {
+    void liveMemberIsNotEvictedByAJoinWithItsAddress() throws IOException {
         grow(2);
         awaitSilence(0);
-        for (ReplicatedStore node : nodes) {
-            Struct twin = Fields.concat(Forms.encode(Forms.LATEST), Fields.of("name", address(node) + ":5"));
+        for (ClusterService node : nodes) {
+            Struct twin = Fields.concat(
+                    FeatureVersions.encode(FeatureVersions.LATEST), Fields.of("name", address(node) + ":5"));
             assertThrows(CompletionException.class, () -> ask(nodes.get(0), node, "add", twin));
         }
         assertEquals(nodes.size(), nodes.get(0).member().members().size());
@@ -133,9 +134,9 @@ class MembershipTest extends TestNodes {
 
     /** Who believes that stops for good. */
     @Test
-    void nobodyHearsThatItWasRemovedFromALeaderWithoutAMajority() throws IOException {
+    void leaderWithoutAMajorityReportsNoRemoval() throws IOException {
         grow(2);
-        ReplicatedStore leader = leader();
+        ClusterService leader = leader();
         Struct stranger = Fields.of("name", "127.0.0.1:1:5");
         assertTrue(ask(leader, leader, "is-member", stranger).containsFields("member"));
         assertFalse(Fields.isTrue(ask(leader, leader, "is-member", stranger), "member"));
@@ -147,24 +148,25 @@ class MembershipTest extends TestNodes {
 
     /** The threads of all connections hear how others are. */
     @Test
-    void nobodyIsHeldUpWhileADiskTakesTheNamesOfTheMembers() throws Exception {
+    void savingTheMemberListDoesNotBlockOtherThreads() throws Exception {
         PeerId self = new PeerId("127.0.0.1", 1, 5);
-        Membership membership = new Membership(
+        LocalMembership membership = new LocalMembership(
                 directory,
                 new NodeFile(self, List.of(self), "", NodeFile.State.MEMBER),
                 "",
-                new Control(nodes.get(0).network()),
+                new ControlPlane(nodes.get(0).network()),
                 () -> nodes.get(0).member(),
                 Runnable::run);
         synchronized (membership) {
-            assertTrue(CompletableFuture.supplyAsync(() -> membership.meets(Introduction.decode(Fields.of("epoch", 0))))
+            assertTrue(CompletableFuture.supplyAsync(
+                            () -> membership.checkEpoch(Introduction.decode(Fields.of("epoch", 0))))
                     .get(1, TimeUnit.MINUTES));
         }
     }
 
     @Test
     @Order(Integer.MAX_VALUE - 1) // among three
-    void aNodeWhoseDirectoryWasPutBackJoinsAgainAndGetsAllData() throws IOException {
+    void rolledBackNodeRejoinsAndGetsAllData() throws IOException {
         grow(3);
         Path data = directory.resolve("node2");
         Path copy = directory.resolve("copy");
@@ -189,29 +191,29 @@ class MembershipTest extends TestNodes {
                                 nodes.get(2).get(key("back"), Consistency.ONE).join())
                         .bytes());
         until(() -> !Files.exists(NodeDirectory.of(data).resolve("old")));
-        assertFalse(NodeDirectory.hasForgotten(NodeDirectory.of(data)));
+        assertFalse(NodeDirectory.hasLostState(NodeDirectory.of(data)));
     }
 
     /** Else three of four nodes would be needed, one of which is new, though two of three had been enough. */
     @Test
     @Order(Integer.MAX_VALUE) // It leaves others.
-    void aNodeVotesWhenTheOneThatIsLostHasLeft() throws IOException {
+    void newNodeIsPromotedAfterTheLostOneLeaves() throws IOException {
         grow(3);
         until(() -> nodes.stream().allMatch(node -> node.members().size() == 3));
         awaitSilence(0);
-        ReplicatedStore down = nodes.remove(1);
+        ClusterService down = nodes.remove(1);
         PeerId lost = down.member().self();
         down.close();
         until(() -> nodes.stream()
                 .flatMap(node -> node.members().stream())
                 .noneMatch(member -> member.node().equals(lost.getEndpoint().toString()) && member.answers()));
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            Founding.join(directory.resolve("node3"), client.invite(), "127.0.0.1:" + NetworkTest.freePort());
-            ReplicatedStore added = open(3);
+            ClusterBootstrap.join(directory.resolve("node3"), client.invite(), "127.0.0.1:" + NetworkTest.freePort());
+            ClusterService added = open(3);
             nodes.add(added);
             until(() -> added.health().ready());
             assertEquals(1, once(2, new Add(key("k"), 1)));
-            for (ReplicatedStore node : nodes) {
+            for (ClusterService node : nodes) {
                 assertEquals(3, node.member().voters().size());
                 assertEquals(List.of(added.member().self()), node.member().learners());
             }
@@ -219,10 +221,10 @@ class MembershipTest extends TestNodes {
             until(() -> nodes.stream()
                     .allMatch(node ->
                             node.member().voters().contains(added.member().self())));
-            String word = client.inviteInPlaceOf(address(nodes.get(1)));
-            Founding.join(directory.resolve("node4"), word, "127.0.0.1:" + NetworkTest.freePort());
+            String word = client.inviteReplacement(address(nodes.get(1)));
+            ClusterBootstrap.join(directory.resolve("node4"), word, "127.0.0.1:" + NetworkTest.freePort());
         }
-        ReplicatedStore next = open(4);
+        ClusterService next = open(4);
         nodes.add(next);
         until(() -> next.health().ready());
         // The others are a majority for the removal, of which it has heard when it has read at 'quorum'.
@@ -234,7 +236,7 @@ class MembershipTest extends TestNodes {
     /** It gives up the lead when the second one has much to write and answers late, and has to lead again. */
     @Test
     @Tag("long")
-    void aSecondNodeJoinsThoughItTakesLongToCatchUp() throws Exception {
+    void secondNodeJoinsDespiteASlowCatchUp() throws Exception {
         beginAnew();
         Random random = new Random(1);
         for (int i = 0; i < 40; i++) {

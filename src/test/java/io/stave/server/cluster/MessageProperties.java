@@ -13,9 +13,9 @@ import com.google.protobuf.Value;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.stave.server.cluster.members.Invitation;
-import io.stave.server.cluster.wire.Authority;
+import io.stave.server.cluster.wire.CertificateAuthority;
 import io.stave.server.cluster.wire.Fields;
-import io.stave.server.cluster.wire.Frame;
+import io.stave.server.cluster.wire.RpcFrame;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Base64;
@@ -27,10 +27,10 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
-/** What comes from other nodes, or is pasted by people, is read or refused in a way that its reader knows. */
+/** Property tests: input from peers or pasted by users is either parsed or rejected with the expected exception. */
 class MessageProperties {
 
-    private static final Authority AUTHORITY = Authority.create();
+    private static final CertificateAuthority AUTHORITY = CertificateAuthority.create();
     private static final Instant NOW = Instant.ofEpochSecond(1_800_000_000);
     private static final Invitation INVITATION =
             Invitation.of(AUTHORITY, PeerId.parsePeer("127.0.0.1:7380:5"), "127.0.0.1:7381:6", NOW);
@@ -39,7 +39,7 @@ class MessageProperties {
         for (boolean routed : new boolean[] {false, true}) {
             ByteBuf bytes = Unpooled.wrappedBuffer(frame);
             try {
-                Frame unused = Frame.decode(bytes, routed);
+                RpcFrame unused = RpcFrame.decode(bytes, routed);
             } catch (IOException e) {
                 // That is what closes the connection.
             }
@@ -47,16 +47,16 @@ class MessageProperties {
     }
 
     @Property
-    void anyBytesAreAFrameOrAnIoException(@ForAll @Size(max = 200) byte[] bytes) {
+    void arbitraryBytesParseAsAFrameOrThrowIoException(@ForAll @Size(max = 200) byte[] bytes) {
         read(bytes);
     }
 
     @Property
-    void soIsAFrameThatWasChanged(@ForAll long seed, @ForAll @IntRange(min = 1, max = 4) int changes) {
+    void mutatedFrameParsesOrThrowsIoException(@ForAll long seed, @ForAll @IntRange(min = 1, max = 4) int changes) {
         Struct said = Fields.of("name", "127.0.0.1:7380:5", "epoch", 7, "members", List.of("a", "b"));
-        ByteBuf whole = new Frame(false, 1, 0, "", said).encode(Unpooled.EMPTY_BUFFER.alloc(), false);
-        byte[] bytes = new byte[whole.readableBytes() - Frame.LENGTH_BYTES];
-        whole.skipBytes(Frame.LENGTH_BYTES).readBytes(bytes);
+        ByteBuf whole = new RpcFrame(false, 1, 0, "", said).encode(Unpooled.EMPTY_BUFFER.alloc(), false);
+        byte[] bytes = new byte[whole.readableBytes() - RpcFrame.LENGTH_BYTES];
+        whole.skipBytes(RpcFrame.LENGTH_BYTES).readBytes(bytes);
         whole.release();
         Random random = new Random(seed);
         for (int i = 0; i < changes; i++) {
@@ -74,7 +74,7 @@ class MessageProperties {
         }
         ByteString entry = field(1, ByteString.copyFromUtf8("a")).concat(field(2, nested));
         ByteString message = ByteString.copyFrom(new byte[] {0, 0, 0, 0, 1, 15}).concat(field(1, entry));
-        assertThrows(IOException.class, () -> Frame.decode(Unpooled.wrappedBuffer(message.toByteArray()), false));
+        assertThrows(IOException.class, () -> RpcFrame.decode(Unpooled.wrappedBuffer(message.toByteArray()), false));
     }
 
     private static ByteString field(int number, ByteString content) {
@@ -90,7 +90,7 @@ class MessageProperties {
     }
 
     @Property
-    void aSecretIsGoodAsItWasPrintedAndInNoOtherWay(@ForAll long seed) {
+    void onlyTheUnmodifiedSecretIsValid(@ForAll long seed) {
         assertEquals("127.0.0.1:7381:6", Invitation.check(INVITATION.secret(), AUTHORITY, NOW));
         assertArrayEquals(
                 INVITATION.secret(), Invitation.parse(INVITATION.toString()).secret());
@@ -101,7 +101,8 @@ class MessageProperties {
     }
 
     @Property
-    void anyTextIsAnInvitationOrSaysWhatToDo(@ForAll String text, @ForAll @Size(max = 60) byte[] secret) {
+    void arbitraryTextParsesAsInvitationOrGivesAHelpfulError(
+            @ForAll String text, @ForAll @Size(max = 60) byte[] secret) {
         for (String word : new String[] {text, "127.0.0.1:7380/" + text, "127.0.0.1:7380/" + base64(secret)}) {
             try {
                 Invitation unused = Invitation.parse(word);

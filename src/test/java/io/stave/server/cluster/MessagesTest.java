@@ -3,8 +3,8 @@ package io.stave.server.cluster;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.stave.server.service.Message;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.PubSubMessage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -12,19 +12,19 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What is published on one node is heard on the others. */
+/** Tests that messages published on one node are delivered on the others. */
 class MessagesTest extends TestNodes {
 
     private static final int MANY = 5_000;
 
     @Test
-    void allOthersHearAllMessagesInTheirOrder() throws Exception {
+    void peersReceiveAllMessagesInOrder() throws Exception {
         grow(3);
         List<BlockingQueue<String>> heard = new ArrayList<>();
-        for (ReplicatedStore node : nodes) {
+        for (ClusterService node : nodes) {
             BlockingQueue<String> texts = new LinkedBlockingQueue<>();
             heard.add(texts);
-            node.hear(message -> texts.add(new String(message.text(), US_ASCII)));
+            node.setMessageListener(message -> texts.add(new String(message.text(), US_ASCII)));
         }
         // Nodes learn of each other within a second.
         until(() -> {
@@ -46,7 +46,7 @@ class MessagesTest extends TestNodes {
         assertEquals(0, heard.get(0).size(), "those of this node go another way");
     }
 
-    private static Message message(String text) {
-        return new Message(Namespace.DEFAULT, false, false, new byte[] {'c'}, text.getBytes(US_ASCII));
+    private static PubSubMessage message(String text) {
+        return new PubSubMessage(Namespace.DEFAULT, false, false, new byte[] {'c'}, text.getBytes(US_ASCII));
     }
 }

@@ -31,14 +31,14 @@ import io.stave.server.cluster.control.RecoveryProtocol;
 import io.stave.server.cluster.members.Invitation;
 import io.stave.server.cluster.members.MembershipProtocol;
 import io.stave.server.cluster.node.NodeFile;
-import io.stave.server.cluster.wire.Authority;
-import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.CertificateAuthority;
+import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.cluster.wire.Fields;
-import io.stave.server.cluster.wire.Identity;
-import io.stave.server.cluster.wire.LateException;
-import io.stave.server.cluster.wire.Link;
-import io.stave.server.cluster.wire.Listener;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.LateResponseException;
+import io.stave.server.cluster.wire.NodeIdentity;
+import io.stave.server.cluster.wire.PeerLink;
+import io.stave.server.cluster.wire.PeerNetwork;
+import io.stave.server.cluster.wire.PeerServer;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -64,20 +64,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who may speak to whom. */
+/** Tests authentication, timeouts and threading of connections between nodes. */
 public class NetworkTest {
 
-    private static final long PATIENCE_MILLIS = 60_000;
+    private static final long TIMEOUT_MILLIS = 60_000;
 
     private static final PingRequest PING =
             PingRequest.newBuilder().setSendTimestamp(1).build();
 
     private final Endpoint at = new Endpoint("127.0.0.1", freePort());
-    private Network server;
-    private Listener listener;
+    private PeerNetwork server;
+    private PeerServer listener;
 
-    private static final Authority AUTHORITY = Authority.create();
-    private static final Identity NODE = AUTHORITY.issue("127.0.0.1");
+    private static final CertificateAuthority AUTHORITY = CertificateAuthority.create();
+    private static final NodeIdentity NODE = AUTHORITY.issue("127.0.0.1");
 
     /** JVMs that run tests side by side have ports of their own, for one looks free while its node restarts. */
     private static final int PORTS_OF_A_FORK = 4_000;
@@ -105,11 +105,11 @@ public class NetworkTest {
         }
     }
 
-    private void listen(Identity identity) throws IOException {
-        server = new Network(identity);
+    private void listen(NodeIdentity identity) throws IOException {
+        server = new PeerNetwork(identity);
         server.introduced(new Endpoint("127.0.0.1", 5));
         server.introduced(new Endpoint("elsewhere.example", 5));
-        listener = new Listener(server, at);
+        listener = new PeerServer(server, at);
         listener.registerProcessor(new Answering(PingRequest.class.getName()));
         listener.registerProcessor(new Answering(RequestVoteRequest.class.getName()));
         listener.init(null);
@@ -126,20 +126,20 @@ public class NetworkTest {
         server.close();
     }
 
-    private CompletableFuture<Message> begin(Network client, Message request) throws Exception {
-        return begin(client, at, request, PATIENCE_MILLIS);
+    private CompletableFuture<Message> begin(PeerNetwork client, Message request) throws Exception {
+        return begin(client, at, request, TIMEOUT_MILLIS);
     }
 
     /** Also takes an answer that was long on its way, as all are on a busy machine. */
-    private static CompletableFuture<Message> begin(Network client, Endpoint to, Message request, long millis)
+    private static CompletableFuture<Message> begin(PeerNetwork client, Endpoint to, Message request, long millis)
             throws Exception {
         client.link(to).ready().get();
         CompletableFuture<Message> answered = new CompletableFuture<>();
-        client.call(to, request, millis, LateException.allowed(completing(answered)));
+        client.call(to, request, millis, LateResponseException.tolerate(completing(answered)));
         return answered;
     }
 
-    private static Link.Callback completing(CompletableFuture<Message> answered) {
+    private static PeerLink.Callback completing(CompletableFuture<Message> answered) {
         return (answer, failure) -> {
             if (answer != null) {
                 answered.complete(answer);
@@ -149,7 +149,7 @@ public class NetworkTest {
         };
     }
 
-    private Message ask(Network client, Message request) throws Exception {
+    private Message ask(PeerNetwork client, Message request) throws Exception {
         return begin(client, request).get();
     }
 
@@ -166,15 +166,15 @@ public class NetworkTest {
     }
 
     @Test
-    void nodesOfTheClusterAnswerEachOther() throws Exception {
-        try (Network client = new Network(NODE)) {
+    void clusterNodesCanCallEachOther() throws Exception {
+        try (PeerNetwork client = new PeerNetwork(NODE)) {
             assertEquals(7, ((ErrorResponse) ask(client, PING)).getErrorCode());
             assertEquals(7, ((ErrorResponse) ask(client, vote("127.0.0.1:5"))).getErrorCode());
         }
     }
 
     @Test
-    void whoWaitsForASilentNodeIsToldThatItWasGivenUp() throws Exception {
+    void pendingCallFailsWhenASilentPeerIsAbandoned() throws Exception {
         listener.registerProcessor(new RpcProcessor<Message>() {
             @Override
             public void handleRequest(RpcContext context, Message request) {}
@@ -190,7 +190,7 @@ public class NetworkTest {
                 .setPeerId("127.0.0.1:1")
                 .setTerm(1)
                 .build();
-        try (Network client = new Network(NODE)) {
+        try (PeerNetwork client = new PeerNetwork(NODE)) {
             CompletableFuture<Message> answer = begin(client, request);
             client.disconnect(at);
             assertThrows(ExecutionException.class, answer::get);
@@ -201,7 +201,7 @@ public class NetworkTest {
     /** Counts the writes that it is asked for, one after the other. */
     private static class Counting implements RpcProcessor<BytesValue> {
         private final AtomicInteger writes = new AtomicInteger();
-        private final ExecutorService thread = Executors.newSingleThreadExecutor(Network.threads("counting"));
+        private final ExecutorService thread = Executors.newSingleThreadExecutor(PeerNetwork.threads("counting"));
 
         @Override
         public void handleRequest(RpcContext context, BytesValue request) {
@@ -222,32 +222,32 @@ public class NetworkTest {
 
     /** What was sent while the line was down would overwrite what others have written since. */
     @Test
-    void whatNobodyWaitsForAnyMoreIsNotCarriedOut() throws Exception {
+    void timedOutRequestIsNotExecuted() throws Exception {
         Counting counting = new Counting();
         listener.registerProcessor(counting);
         BytesValue write = BytesValue.of(ByteString.copyFromUtf8("a"));
-        try (TestLine line = new TestLine(at);
-                Network client = new Network(NODE)) {
+        try (StallingLink line = new StallingLink(at);
+                PeerNetwork client = new PeerNetwork(NODE)) {
             assertEquals(
-                    write, begin(client, line.near(), write, PATIENCE_MILLIS).get());
+                    write, begin(client, line.near(), write, TIMEOUT_MILLIS).get());
             line.fail(true);
             CompletableFuture<Message> late = begin(client, line.near(), write, 50);
             assertThrows(ExecutionException.class, late::get);
             line.fail(false);
-            TestNodes.until(() -> client.link(line.near()).answers()); // what was asked too late, with a refusal
+            TestNodes.until(() -> client.link(line.near()).isResponsive()); // what was asked too late, with a refusal
             assertEquals(
-                    write, begin(client, line.near(), write, PATIENCE_MILLIS).get());
+                    write, begin(client, line.near(), write, TIMEOUT_MILLIS).get());
             assertEquals(2, counting.writes.get());
         }
     }
 
     /** What it says may have expired. */
     @Test
-    void anAnswerThatWasLongOnItsWayIsTold() throws Exception {
+    void delayedResponseIsReportedAsLate() throws Exception {
         BytesValue write = BytesValue.of(ByteString.copyFromUtf8("a"));
         CountDownLatch answered = new CountDownLatch(1);
-        try (TestLine line = new TestLine(at);
-                Network client = new Network(NODE)) {
+        try (StallingLink line = new StallingLink(at);
+                PeerNetwork client = new PeerNetwork(NODE)) {
             listener.registerProcessor(new Counting() {
                 @Override
                 public void handleRequest(RpcContext context, BytesValue request) {
@@ -261,26 +261,26 @@ public class NetworkTest {
             // The client may believe the clock of the other end to be behind by as much.
             long connecting = System.nanoTime() - begun;
             CompletableFuture<Message> late = new CompletableFuture<>();
-            client.call(line.near(), write, PATIENCE_MILLIS, completing(late));
+            client.call(line.near(), write, TIMEOUT_MILLIS, completing(late));
             answered.await();
-            long held = TimeUnit.MILLISECONDS.toNanos(Link.LEEWAY_MILLIS + 1) + connecting;
+            long held = TimeUnit.MILLISECONDS.toNanos(PeerLink.LEEWAY_MILLIS + 1) + connecting;
             assertThrows(TimeoutException.class, () -> late.get(held, TimeUnit.NANOSECONDS));
             line.fail(false);
             Throwable failure = assertThrows(ExecutionException.class, late::get);
-            assertEquals(LateException.class, failure.getCause().getClass());
+            assertEquals(LateResponseException.class, failure.getCause().getClass());
         }
     }
 
     /** The system sends what it has taken though the connection is closed. */
     @Test
-    void whoGivesUpANodeHearsOfItWhenNothingIsCarriedOutAnyMore() throws Exception {
+    void abandonedCallFailsOnlyOnceItCanNoLongerExecute() throws Exception {
         Counting counting = new Counting();
         listener.registerProcessor(counting);
-        try (TestLine line = new TestLine(at);
-                Network client = new Network(NODE)) {
+        try (StallingLink line = new StallingLink(at);
+                PeerNetwork client = new PeerNetwork(NODE)) {
             Message write = BytesValue.of(ByteString.copyFromUtf8("a"));
             assertEquals(
-                    write, begin(client, line.near(), write, PATIENCE_MILLIS).get());
+                    write, begin(client, line.near(), write, TIMEOUT_MILLIS).get());
             line.fail(true);
             CompletableFuture<Message> late = begin(client, line.near(), write, 500);
             client.disconnect(line.near());
@@ -294,7 +294,7 @@ public class NetworkTest {
     /** A node that was paused takes what came meanwhile, though nobody waits for it any more. */
     @Test
     @Timeout(60)
-    void aConnectionEndsThatWasGivenUpBeforeItCameUp() throws Exception {
+    void connectionAbandonedWhileConnectingIsClosed() throws Exception {
         Endpoint paused = new Endpoint("127.0.0.1", freePort());
         CountDownLatch ended = new CountDownLatch(1);
         Channel unusedChannel = server.listen(paused, () -> new ChannelInboundHandlerAdapter() {
@@ -303,8 +303,8 @@ public class NetworkTest {
                 ended.countDown();
             }
         });
-        try (Network client = new Network(NODE)) {
-            Link unused = client.link(paused);
+        try (PeerNetwork client = new PeerNetwork(NODE)) {
+            PeerLink unused = client.link(paused);
             client.disconnect(paused);
             ended.await();
         }
@@ -312,7 +312,7 @@ public class NetworkTest {
 
     /** Entries are appended one after the other, which takes long on a slow disk, also when their sender is gone. */
     @Test
-    void whoAppendsEntriesHoldsNobodyUp() throws Exception {
+    void appendEntriesDoesNotBlockOtherRequests() throws Exception {
         CountDownLatch appending = new CountDownLatch(1);
         CountDownLatch answered = new CountDownLatch(1);
         listener.registerProcessor(new RpcProcessor<Message>() {
@@ -340,13 +340,13 @@ public class NetworkTest {
                 .setPrevLogIndex(1)
                 .setCommittedIndex(1)
                 .build();
-        try (Network first = new Network(NODE)) {
+        try (PeerNetwork first = new PeerNetwork(NODE)) {
             CompletableFuture<Message> unused = begin(first, entries);
             appending.await();
             assertEquals(7, ((ErrorResponse) ask(first, PING)).getErrorCode());
         }
-        try (Network second = new Network(NODE);
-                Network third = new Network(NODE)) {
+        try (PeerNetwork second = new PeerNetwork(NODE);
+                PeerNetwork third = new PeerNetwork(NODE)) {
             assertEquals(7, ((ErrorResponse) ask(second, PING)).getErrorCode());
             assertEquals(7, ((ErrorResponse) ask(third, PING)).getErrorCode());
         } finally {
@@ -356,7 +356,7 @@ public class NetworkTest {
 
     /** As after a long absence, when all shards on a node are out of date. */
     @Test
-    void whoGetsTheDataOfManyGroupsGoesOnToAnswer() throws Exception {
+    void nodeInstallingManySnapshotsStaysResponsive() throws Exception {
         CountDownLatch copied = new CountDownLatch(1);
         listener.registerProcessor(new RpcProcessor<Message>() {
             @Override
@@ -381,7 +381,7 @@ public class NetworkTest {
                 .setMeta(SnapshotMeta.newBuilder().setLastIncludedIndex(1).setLastIncludedTerm(1))
                 .setUri("remote://127.0.0.1:5/1")
                 .build();
-        try (Network client = new Network(NODE)) {
+        try (PeerNetwork client = new PeerNetwork(NODE)) {
             for (int group = 0; group < 10; group++) {
                 CompletableFuture<Message> unused = begin(client, snapshot);
             }
@@ -393,7 +393,7 @@ public class NetworkTest {
 
     /** As while the name server is down. */
     @Test
-    void aNameThatIsLookedUpForLongHoldsNobodyUp(@TempDir Path directory) throws Exception {
+    void slowDnsLookupDoesNotBlockOtherRequests(@TempDir Path directory) throws Exception {
         Path hosts = directory.resolve("hosts");
         Process made = new ProcessBuilder("mkfifo", hosts.toString()).start();
         assertEquals(0, made.waitFor());
@@ -413,10 +413,10 @@ public class NetworkTest {
 
         public static void main(String[] arguments) throws Exception {
             Endpoint other = new Endpoint("127.0.0.1", freePort());
-            try (Network network = new Network(NODE)) {
+            try (PeerNetwork network = new PeerNetwork(NODE)) {
                 Channel unused = network.listen(other, ChannelInboundHandlerAdapter::new);
                 for (int node = 1; node <= 4; node++) {
-                    Link waiting = network.link(new Endpoint("node" + node + ".example", 7380));
+                    PeerLink waiting = network.link(new Endpoint("node" + node + ".example", 7380));
                     assertFalse(waiting.isUp());
                 }
                 Channel connected = network.link(other).ready().get();
@@ -427,30 +427,30 @@ public class NetworkTest {
     }
 
     @Test
-    void nobodyVotesInTheNameOfAnother() throws Exception {
-        try (Network client = new Network(AUTHORITY.issue("elsewhere.example"))) {
+    void voteRequestForAnotherIdentityIsRejected() throws Exception {
+        try (PeerNetwork client = new PeerNetwork(AUTHORITY.issue("elsewhere.example"))) {
             assertEquals(7, ((ErrorResponse) ask(client, vote("elsewhere.example:5"))).getErrorCode());
             assertThrows(ExecutionException.class, () -> ask(client, vote("127.0.0.1:5")));
         }
     }
 
     @Test
-    void nobodyVotesForANodeThatMayHaveForgottenSomething() throws Exception {
-        try (Network client = new Network(NODE)) {
+    void candidateThatMayHaveLostStateGetsNoVote() throws Exception {
+        try (PeerNetwork client = new PeerNetwork(NODE)) {
             Message answer = ask(client, vote("127.0.0.1:6"));
             assertEquals(RaftError.EPERM.getNumber(), ((ErrorResponse) answer).getErrorCode());
         }
     }
 
     @Test
-    void whoIsOfAnotherEpochIsRefusedAndStaysConnected() throws Exception {
+    void peerOfAnotherEpochIsRejectedButStaysConnected() throws Exception {
         CompletableFuture<Struct> begun = new CompletableFuture<>();
-        Control control = new Control(server);
+        ControlPlane control = new ControlPlane(server);
         control.serve(RecoveryProtocol.BEGIN_EPOCH.name(), request -> begun);
         listener.registerProcessor(control);
-        try (Network client = new Network(NODE)) {
+        try (PeerNetwork client = new PeerNetwork(NODE)) {
             CompletableFuture<Struct> answer =
-                    new Control(client).ask(at, RecoveryProtocol.BEGIN_EPOCH.name(), Fields.of());
+                    new ControlPlane(client).ask(at, RecoveryProtocol.BEGIN_EPOCH.name(), Fields.of());
             assertEquals(7, ((ErrorResponse) ask(client, vote("127.0.0.1:5"))).getErrorCode());
             server.renew(AUTHORITY.issue("127.0.0.1", 1));
             assertEquals(
@@ -461,89 +461,91 @@ public class NetworkTest {
     }
 
     @Test
-    void nodesMayHaveAddressesOfIpv6() throws Exception {
+    void nodesSupportIpv6Addresses() throws Exception {
         assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null, "this machine has none");
         close();
         PeerId self = NodeFile.address("[::1]:" + at.getPort());
-        Identity node = AUTHORITY.issue(self.getIp());
-        server = new Network(node);
+        NodeIdentity node = AUTHORITY.issue(self.getIp());
+        server = new PeerNetwork(node);
         server.introduced(self.getEndpoint());
-        listener = new Listener(server, self.getEndpoint());
+        listener = new PeerServer(server, self.getEndpoint());
         listener.registerProcessor(new Answering(RequestVoteRequest.class.getName()));
         listener.init(null);
-        try (Network client = new Network(node)) {
-            Message answer = begin(client, self.getEndpoint(), vote(self.toString()), PATIENCE_MILLIS)
+        try (PeerNetwork client = new PeerNetwork(node)) {
+            Message answer = begin(client, self.getEndpoint(), vote(self.toString()), TIMEOUT_MILLIS)
                     .get();
             assertEquals(7, ((ErrorResponse) answer).getErrorCode());
         }
     }
 
     @Test
-    void aCertificateOfAnotherAuthorityIsOfNoUse() throws Exception {
-        Identity stranger = Authority.create().issue("127.0.0.1");
-        Identity trusting = new Identity(stranger.certificate(), stranger.key(), NODE.authority());
-        try (Network client = new Network(trusting)) {
+    void certificateFromAnotherCaIsRejected() throws Exception {
+        NodeIdentity stranger = CertificateAuthority.create().issue("127.0.0.1");
+        NodeIdentity trusting = new NodeIdentity(stranger.certificate(), stranger.key(), NODE.authority());
+        try (PeerNetwork client = new PeerNetwork(trusting)) {
             assertThrows(Exception.class, () -> ask(client, PING));
         }
-        Identity doubting = new Identity(NODE.certificate(), NODE.key(), stranger.authority());
-        try (Network client = new Network(doubting)) {
+        NodeIdentity doubting = new NodeIdentity(NODE.certificate(), NODE.key(), stranger.authority());
+        try (PeerNetwork client = new PeerNetwork(doubting)) {
             assertThrows(ExecutionException.class, () -> ask(client, PING));
         }
     }
 
     @Test
-    void aServerWithTheNameOfAnotherIsNotTrusted() throws Exception {
+    void serverWithAMismatchedHostNameIsRejected() throws Exception {
         close();
         listen(AUTHORITY.issue("elsewhere.example"));
-        try (Network client = new Network(NODE)) {
+        try (PeerNetwork client = new PeerNetwork(NODE)) {
             CompletableFuture<?> ready = client.link(at).ready();
             assertThrows(CompletionException.class, ready::join);
         }
     }
 
     @Test
-    void whoHasASecretAloneMayOnlyJoin() throws Exception {
+    void secretWithoutCertificateOnlyAllowsJoining() throws Exception {
         PeerId self = new PeerId("127.0.0.1", at.getPort());
         Invitation invitation = Invitation.of(AUTHORITY, self, "", Instant.now());
-        Control control = new Control(server);
-        for (String served : List.of(Control.JOIN, MembershipProtocol.REMOVE.name())) {
+        ControlPlane control = new ControlPlane(server);
+        for (String served : List.of(ControlPlane.JOIN, MembershipProtocol.REMOVE.name())) {
             control.serve(served, CompletableFuture::completedFuture);
         }
         listener.registerProcessor(control);
-        try (Network client =
-                new Network(null, Invitation.parse(invitation.toString()).forClient())) {
-            Control asking = new Control(client);
+        try (PeerNetwork client =
+                new PeerNetwork(null, Invitation.parse(invitation.toString()).forClient())) {
+            ControlPlane asking = new ControlPlane(client);
             assertEquals(
                     "x",
                     Fields.text(
-                            asking.ask(at, Control.JOIN, Fields.of("a", "x")).get(), "a"));
+                            asking.ask(at, ControlPlane.JOIN, Fields.of("a", "x"))
+                                    .get(),
+                            "a"));
             assertThrows(ExecutionException.class, () -> asking.ask(at, MembershipProtocol.REMOVE.name(), Fields.of())
                     .get());
             assertThrows(Exception.class, () -> ask(client, PING));
         }
-        Invitation elsewhere = Invitation.of(Authority.create(), self, "", Instant.now());
-        try (Network client = new Network(null, elsewhere.forClient())) {
-            assertThrows(
-                    ExecutionException.class,
-                    () -> new Control(client).ask(at, Control.JOIN, Fields.of()).get());
+        Invitation elsewhere = Invitation.of(CertificateAuthority.create(), self, "", Instant.now());
+        try (PeerNetwork client = new PeerNetwork(null, elsewhere.forClient())) {
+            assertThrows(ExecutionException.class, () -> new ControlPlane(client)
+                    .ask(at, ControlPlane.JOIN, Fields.of())
+                    .get());
         }
     }
 
     /** That certificate is no secret, and a new node would give its own to whoever sends it along. */
     @Test
-    void aServerIsNotTrustedForTheCertificateOfTheAuthorityAlone() throws Exception {
+    void presentingTheCaCertificateDoesNotAuthenticateAServer() throws Exception {
         close();
-        Identity stranger = Authority.create().issue("127.0.0.1");
-        listen(new Identity(stranger.certificate(), stranger.key(), NODE.authority()));
+        NodeIdentity stranger = CertificateAuthority.create().issue("127.0.0.1");
+        listen(new NodeIdentity(stranger.certificate(), stranger.key(), NODE.authority()));
         Invitation invitation = Invitation.of(AUTHORITY, new PeerId("127.0.0.1", at.getPort()), "", Instant.now());
-        try (Network client = new Network(null, invitation.forClient())) {
+        try (PeerNetwork client = new PeerNetwork(null, invitation.forClient())) {
             CompletableFuture<?> ready = client.link(at).ready();
             assertThrows(CompletionException.class, ready::join);
         }
     }
 
     @Test
-    void aSecretIsGoodForADay() {
+    void secretExpiresAfterADay() {
         PeerId self = new PeerId("127.0.0.1", 1);
         Instant now = Instant.now();
         byte[] secret = Invitation.of(AUTHORITY, self, "10.0.0.1:2:3", now).secret();
@@ -551,7 +553,8 @@ public class NetworkTest {
         assertThrows(
                 IllegalArgumentException.class,
                 () -> Invitation.check(secret, AUTHORITY, now.plus(Duration.ofHours(25))));
-        assertThrows(IllegalArgumentException.class, () -> Invitation.check(secret, Authority.create(), now));
+        assertThrows(
+                IllegalArgumentException.class, () -> Invitation.check(secret, CertificateAuthority.create(), now));
         for (int i = 0; i < secret.length; i++) {
             byte[] changed = secret.clone();
             changed[i]++;
@@ -560,8 +563,8 @@ public class NetworkTest {
     }
 
     @Test
-    void otherMessagesAreNotEvenWritten() throws Exception {
-        try (Network client = new Network(NODE)) {
+    void unknownMessageTypesAreNotSent() throws Exception {
+        try (PeerNetwork client = new PeerNetwork(NODE)) {
             // A call that has to wait for the version check of a new connection fails through its callback.
             Exception failure = assertThrows(Exception.class, () -> ask(client, BoolValue.of(true)));
             Throwable cause = failure instanceof ExecutionException ? failure.getCause() : failure;

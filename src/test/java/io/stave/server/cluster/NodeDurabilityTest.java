@@ -7,7 +7,7 @@ import io.stave.engine.io.DurableFiles;
 import io.stave.engine.io.PowerCut;
 import io.stave.server.cluster.machine.SmallFile;
 import io.stave.server.cluster.node.ShardDirectories;
-import io.stave.server.cluster.wire.Authority;
+import io.stave.server.cluster.wire.CertificateAuthority;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -38,15 +38,15 @@ class NodeDurabilityTest {
     @Test
     void creationAndRemovalOfAShard() throws IOException {
         ShardDirectories shards = new ShardDirectories(disk.at(root));
-        shards.end(1, shards.begin(1, PeerId.parsePeer("127.0.0.1:1:2")));
+        shards.commit(1, shards.stage(1, PeerId.parsePeer("127.0.0.1:1:2")));
         assertDurable();
-        shards.giveUp(1);
+        shards.delete(1);
         assertDurable();
     }
 
     @Test
     void certificateAuthority() throws IOException {
-        Authority.create().write(disk.at(root));
+        CertificateAuthority.create().write(disk.at(root));
         assertEquals(Set.of(root), disk.unforced(), "the caller fsyncs the directory by renaming it");
     }
 }

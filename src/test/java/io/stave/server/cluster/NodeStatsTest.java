@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The replicas of a node look like one store to those who watch it. */
+/** Tests that a node's metrics present its replicas as a single store. */
 class NodeStatsTest {
 
     @TempDir
@@ -33,7 +33,7 @@ class NodeStatsTest {
     }
 
     @Test
-    void whatIsCountedNeverGoesBackThoughReplicasComeAndGo() {
+    void countersNeverDecreaseWhenReplicasComeAndGo() {
         try (Replica first = open("first");
                 Replica second = open("second")) {
             first.skipTo(1); // a put each
@@ -70,7 +70,7 @@ class NodeStatsTest {
 
     /** The same meters as those of one store, however many there are. */
     @Test
-    void theMetersStayWhileReplicasComeAndGo() {
+    void metersStayRegisteredWhenReplicasComeAndGo() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         new StaveMetrics(stats::get, stats::health, "server").bindTo(registry);
         List<Meter> before = registry.getMeters();

@@ -12,7 +12,7 @@ import io.stave.server.cluster.control.RecoveryProtocol.Loss;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.Regions;
-import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Put;
@@ -33,7 +33,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Nodes in two regions, of which one votes: 0 and 1 are in one, the others in the other. */
+/**
+ * Tests a cluster with two regions, only one of which votes. Nodes 0 and 1 are in one region, the rest in the other.
+ */
 @Timeout(600)
 class RegionsTest extends TestNodes {
 
@@ -67,9 +69,9 @@ class RegionsTest extends TestNodes {
     }
 
     /** A node is out of the group when the leader fails that has begun to change whether it votes. */
-    private void leaveGroup(ReplicatedStore node) {
+    private void leaveGroup(ClusterService node) {
         PeerId member = node.member().self();
-        ReplicatedStore leader = leader();
+        ClusterService leader = leader();
         leader.member().remove(member).join();
         Regions regions = Regions.decode(leader.member().replica().get(Regions.KEY));
         run(0, new Put(Regions.KEY, regions.changing(member.toString()).encode()));
@@ -81,7 +83,7 @@ class RegionsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void writesNeedThePrimaryRegionAloneAndTheOtherReadsItsOwnData() throws Exception {
+    void writesNeedOnlyThePrimaryRegionAndOthersReadLocally() throws Exception {
         beginAnew();
         join();
         join();
@@ -90,7 +92,7 @@ class RegionsTest extends TestNodes {
         for (int i = 1; i <= 20; i++) {
             assertEquals(i, once(i, new Add(key("counter"), 1)));
         }
-        ReplicatedStore far = nodes.get(3);
+        ClusterService far = nodes.get(3);
         leaveGroup(far);
         until(() -> vote(0, 1));
         until(() -> "20".equals(text(far.get(key("counter"), Consistency.ONE).join())));
@@ -132,15 +134,15 @@ class RegionsTest extends TestNodes {
     private Loss recover() throws IOException {
         try (ClusterClient client = new ClusterClient(directory.resolve("node3"))) {
             assertThrows(ServiceException.class, () -> client.recover(true), "a node leads");
-            List<ReplicatedStore> lost = List.copyOf(nodes.subList(0, 2));
+            List<ClusterService> lost = List.copyOf(nodes.subList(0, 2));
             nodes.subList(0, 2).clear();
-            lost.forEach(ReplicatedStore::close);
+            lost.forEach(ClusterService::close);
             loseLeader();
             assertEquals(2, client.recover(false).lost().size());
             // Somebody has tried it before, and one node has not heard of it.
             PeerId self = nodes.get(1).member().self();
             List<PeerId> left = List.of(nodes.get(0).member().self(), self);
-            Struct begun = new Control(nodes.get(0).network())
+            Struct begun = new ControlPlane(nodes.get(0).network())
                     .ask(
                             self.getEndpoint(),
                             RecoveryProtocol.BEGIN_EPOCH.name(),
@@ -160,7 +162,7 @@ class RegionsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void theOtherRegionGoesOnAndTheLostOneStaysOut() throws Exception {
+    void secondaryRegionTakesOverAndTheLostOneStaysOut() throws Exception {
         beginAnew();
         join();
         join();
@@ -181,22 +183,22 @@ class RegionsTest extends TestNodes {
         until(() -> vote(0, 1)); // which are those that are left
         assertEquals(22, once(1, new Add(key("counter"), 1)));
         // Else a node far away could not come in any more.
-        until(() -> nodes.stream().noneMatch(node -> node.member().triesToLead()));
+        until(() -> nodes.stream().noneMatch(node -> node.member().isCampaigning()));
 
-        List<ReplicatedStore> lost = List.of(open(0), open(1));
+        List<ClusterService> lost = List.of(open(0), open(1));
         try {
             until(() -> lost.stream()
                     .allMatch(node -> node.health().problems().toString().contains("has gone on without this node")));
-            for (ReplicatedStore node : lost) {
+            for (ClusterService node : lost) {
                 assertThrows(CompletionException.class, () -> node.get(key("counter"), Consistency.ONE)
                         .join());
             }
         } finally {
-            lost.forEach(ReplicatedStore::close);
+            lost.forEach(ClusterService::close);
         }
         assertThrows(ServiceException.class, () -> open(0));
         assertEquals(23, once(0, new Add(key("counter"), 1)));
-        for (ReplicatedStore node : nodes) {
+        for (ClusterService node : nodes) {
             assertEquals("23", text(node.get(key("counter"), Consistency.QUORUM).join()));
         }
         nodes.get(1).close();
@@ -207,7 +209,7 @@ class RegionsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void aNodeGoesOnWithoutTheMajority() throws Exception {
+    void singleNodeRecoversWithoutTheMajority() throws Exception {
         beginAnew();
         othersAreNowhere = true;
         join();
@@ -228,7 +230,7 @@ class RegionsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void shardsGoOnInTheOtherRegion() throws Exception {
+    void shardsFailOverToTheSecondaryRegion() throws Exception {
         beginAnew();
         join();
         join();
@@ -247,7 +249,7 @@ class RegionsTest extends TestNodes {
         until(() -> once(0, new Add(key("later"), 1)) > 0 && latestInShards() >= now);
         assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
         for (int i = 0; i < 20; i++) {
-            ReplicatedStore far = nodes.get(2 + i % 2);
+            ClusterService far = nodes.get(2 + i % 2);
             assertEquals("1", text(far.get(key("counter" + i), Consistency.ONE).join()));
         }
         Loss loss = recover();
@@ -288,7 +290,7 @@ class RegionsTest extends TestNodes {
                 return false;
             }
         }
-        assertTrue(nodes.get(0).isDivided());
+        assertTrue(nodes.get(0).isSharded());
         return true;
     }
 }

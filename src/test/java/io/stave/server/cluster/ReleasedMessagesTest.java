@@ -13,7 +13,7 @@ import io.stave.server.cluster.backup.BackupProtocol;
 import io.stave.server.cluster.backup.BackupProtocol.ShareStatus;
 import io.stave.server.cluster.backup.BackupProtocol.Step;
 import io.stave.server.cluster.control.RecoveryProtocol;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.handoff.HandOffProtocol;
 import io.stave.server.cluster.handoff.HandOffProtocol.Copy;
 import io.stave.server.cluster.handoff.HandOffProtocol.Kept;
@@ -24,7 +24,7 @@ import io.stave.server.cluster.members.MembershipProtocol.JoinResponse;
 import io.stave.server.cluster.members.MembershipProtocol.MemberStatus;
 import io.stave.server.cluster.members.MembershipProtocol.Removal;
 import io.stave.server.cluster.members.MembershipProtocol.SplitResponse;
-import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.members.NodeReport;
 import io.stave.server.cluster.members.StateProtocol;
 import io.stave.server.cluster.members.StateProtocol.MemberStates;
 import io.stave.server.cluster.members.StateProtocol.StateResponse;
@@ -98,8 +98,8 @@ class ReleasedMessagesTest {
         assertEquals(
                 List.of(),
                 exchange("state-anonymous", StateProtocol.STATE).report().replicas());
-        Report report = exchange("state", StateProtocol.STATE).report();
-        assertEquals(Forms.KNOWN_VERSIONS, report.forms());
+        NodeReport report = exchange("state", StateProtocol.STATE).report();
+        assertEquals(FeatureVersions.KNOWN_VERSIONS, report.forms());
         assertEquals("eu", report.state().region());
         StateResponse leaderless = exchange("state-leaderless", StateProtocol.STATE);
         assertTrue(leaderless.report().replicas().stream().anyMatch(replica -> replica.lastEntry() != null));
@@ -145,7 +145,7 @@ class ReleasedMessagesTest {
         assertEquals(new Removal("", true), exchange("remove", MembershipProtocol.REMOVE));
         assertTrue(exchange("find", MembershipProtocol.FIND).name().startsWith("127.0.0.1:"));
         assertEquals(new Empty(), exchange("primary", MembershipProtocol.PRIMARY));
-        assertEquals(new SplitResponse(2), exchange("divide", MembershipProtocol.DIVIDE));
+        assertEquals(new SplitResponse(2), exchange("divide", MembershipProtocol.SPLIT));
         assertEquals(
                 new Slots(0, Slots.COUNT / 2),
                 exchange("shards", MembershipProtocol.SHARDS).shards().get(0).slots());

@@ -11,16 +11,16 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.server.cluster.control.Placement;
-import io.stave.server.cluster.group.Member;
-import io.stave.server.cluster.group.ReplicaMachine;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.group.RaftMember;
+import io.stave.server.cluster.group.ReplicaStateMachine;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.ReplicaProtocol;
 import io.stave.server.cluster.route.ReplicaProtocol.ReplicaChange;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardState;
-import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.replica.Replica;
 import io.stave.server.service.Command.Add;
@@ -48,12 +48,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
-/** Replicas of shards that are given up, lost, late, or not there yet. */
+/** Tests shard replicas that are dropped, lost, lagging or not yet created. */
 @Timeout(600)
 @TestMethodOrder(OrderAnnotation.class)
 class ShardReplicasTest extends TestNodes {
 
-    private static final int MANY_LOOKS = 100_000;
+    private static final int MANY_POLLS = 100_000;
 
     private String address(int node) {
         return nodes.get(node).member().self().getEndpoint().toString();
@@ -65,7 +65,7 @@ class ShardReplicasTest extends TestNodes {
         }
     }
 
-    private static boolean has(ReplicatedStore node, int shard) {
+    private static boolean has(ClusterService node, int shard) {
         return node.shards().here().stream().anyMatch(one -> one.context().number() == shard);
     }
 
@@ -75,7 +75,7 @@ class ShardReplicasTest extends TestNodes {
     }
 
     private void tell(int node, ControlRpc<ReplicaChange, ?> what, int shard, String name) {
-        var unused = new Control(nodes.get(node).network())
+        var unused = new ControlPlane(nodes.get(node).network())
                 .ask(
                         nodes.get(node).member().self().getEndpoint(),
                         what,
@@ -92,10 +92,10 @@ class ShardReplicasTest extends TestNodes {
 
     /** What the coordinator has asked for may come when it has other plans. */
     @Test
-    void aReplicaIsDeletedWhenNobodyNeedsItAndItWasMeant() throws Exception {
+    void replicaIsDeletedOnlyIfUnneededAndNamedInTheRequest() throws Exception {
         divideOnce();
         until(() ->
-                has(nodes.get(0), 2) && here(2).isMember() && here(2).member().isLed());
+                has(nodes.get(0), 2) && here(2).isMember() && here(2).member().hasLeader());
         tell(0, ReplicaProtocol.DROP, 2, here(2).context().self().toString());
         assertTrue(has(nodes.get(0), 2), "its leader counts on it");
         tell(0, ReplicaProtocol.HOST, 99);
@@ -112,7 +112,7 @@ class ShardReplicasTest extends TestNodes {
     /** It would have forgotten what it agreed to, and might elect a leader with nodes that have missed as much. */
     @Test
     @Tag("long")
-    void aReplicaThatWasGivenUpIsNotMadeAgain() throws Exception {
+    void droppedReplicaIsNotRecreated() throws Exception {
         beginAnew();
         join();
         join();
@@ -148,7 +148,7 @@ class ShardReplicasTest extends TestNodes {
     /** What has expired in the data that was divided may be gone from it, though the new shard has kept it. */
     @Test
     @Tag("long")
-    void aNodeThatWasAwayHasWhatWasKeptFromExpiring() throws Exception {
+    void returningNodeHasKeysWhoseExpiryWasExtended() throws Exception {
         beginAnew();
         join();
         join();
@@ -169,7 +169,7 @@ class ShardReplicasTest extends TestNodes {
                 .read(Consistency.QUORUM, Replica::time)
                 .handle((time, failure) -> failure == null && time >= soon)
                 .join());
-        Path data = ReplicaMachine.data(NodeDirectory.of(directory.resolve("node2")));
+        Path data = ReplicaStateMachine.data(NodeDirectory.of(directory.resolve("node2")));
         try (Stave store =
                 Stave.open(data, Options.defaults().clock(InstantSource.fixed(Instant.ofEpochMilli(soon))))) {
             store.merge();
@@ -181,7 +181,7 @@ class ShardReplicasTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void othersAnswerWhileAReplicaHasNoDataYet() throws Exception {
+    void peersServeRequestsWhileAReplicaHasNoData() throws Exception {
         beginAnew();
         run(0, new Put(key("a"), new byte[] {1}));
         join();
@@ -197,7 +197,7 @@ class ShardReplicasTest extends TestNodes {
         // transfer.
         for (LocalShard shard : nodes.get(3).shards().here()) {
             until(() -> {
-                assertFalse(shard.member().triesToLead());
+                assertFalse(shard.member().isCampaigning());
                 return !has(nodes.get(3), 2);
             });
         }
@@ -209,7 +209,7 @@ class ShardReplicasTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void aSingleNodeFindsItsShardsBesideWhatACrashHasLeft() throws Exception {
+    void singleNodeFindsItsShardsAmongCrashLeftovers() throws Exception {
         beginAnew();
         for (int i = 0; i < 10; i++) {
             run(0, new Put(key("key" + i), new byte[] {1}));
@@ -229,13 +229,13 @@ class ShardReplicasTest extends TestNodes {
 
     /** As with a full disk, or a file that is in use. */
     @Test
-    void aReplicaThatCannotBeOpenedIsTriedAgain() throws Exception {
+    void failedReplicaOpenIsRetried() throws Exception {
         run(0, new Put(key("a"), new byte[] {1}));
         divideOnce();
         until(() -> has(nodes.get(0), 2));
         nodes.get(0).close();
         Path replica = NodeDirectory.of(directory.resolve("node0")).resolve("shards/2");
-        try (Stave inUse = Stave.open(ReplicaMachine.data(replica))) {
+        try (Stave inUse = Stave.open(ReplicaStateMachine.data(replica))) {
             assertFalse(inUse.recoveryReport().created());
             nodes.set(0, open(0));
             until(() -> nodes.get(0).health().problems().toString().contains("shard 2 cannot be opened"));
@@ -249,13 +249,13 @@ class ShardReplicasTest extends TestNodes {
     /** As with a full disk, on which the data that was divided cannot be opened for a while either. */
     @Test
     @Order(1) // before there is one
-    void aReplicaThatCannotBeMadeIsTriedAgainWhateverHappensToItsParent() throws Exception {
+    void failedReplicaCreationIsRetriedDespiteParentChanges() throws Exception {
         run(0, new Put(key("a"), new byte[] {1}));
         Path inTheWay =
                 Files.createFile(NodeDirectory.of(directory.resolve("node0")).resolve("shards"));
         ask(1);
         until(() -> !nodes.get(0).member().replica().offspring().isEmpty());
-        Member parent = nodes.get(0).member();
+        RaftMember parent = nodes.get(0).member();
         parent.replica().close();
         var unused = nodes.get(0).shards().home().leader().execute(Transaction.of(new Add(key("a"), 1)));
         until(() -> nodes.get(0).member() != parent);
@@ -266,14 +266,14 @@ class ShardReplicasTest extends TestNodes {
 
     /** What is tried again and again must not end with one failure. */
     @Test
-    void aNodeGoesOnThatLacksMemoryNowAndThen() throws Exception {
+    void nodeSurvivesIntermittentOutOfMemory() throws Exception {
         divideOnce();
         until(() -> has(nodes.get(0), 2));
         nodes.get(0).close();
         Path data = directory.resolve("node0");
-        Machine real = Machine.of(data);
+        NodeHost real = NodeHost.of(data);
         AtomicInteger looks = new AtomicInteger();
-        Machine machine = new Machine() {
+        NodeHost machine = new NodeHost() {
             @Override
             public long millis() {
                 return real.millis();
@@ -292,38 +292,38 @@ class ShardReplicasTest extends TestNodes {
                 return real.totalBytes();
             }
         };
-        nodes.set(0, ReplicatedStore.open(data, machine, Map.of(), ""));
+        nodes.set(0, ClusterService.open(data, machine, Map.of(), ""));
         until(() -> has(nodes.get(0), 2) && looks.get() > 8);
         restart(0);
     }
 
     /** From the moment on that somebody wants shards until the first is there, the group of all nodes has the data. */
     @Test
-    void aNodeSaysHowOldItsDataIsWhileItsFirstShardIsBeingMade() throws Exception {
+    void lagIsReportedWhileTheFirstShardIsCreated() throws Exception {
         beginAnew();
-        ReplicatedStore node = nodes.get(0);
+        ClusterService node = nodes.get(0);
         ask(1);
-        until(() -> node.shards().refresh().isDivided());
+        until(() -> node.shards().refresh().isSharded());
         int looks = 0;
         while (node.lag() == 0 && node.member().replica().slots().count() > 0) {
             looks++;
         }
         // It is 0 for a millisecond at most, and the shard takes seconds.
-        assertTrue(looks < MANY_LOOKS, "it said that its data is never old");
+        assertTrue(looks < MANY_POLLS, "it said that its data is never old");
     }
 
     @Test
     @Order(Integer.MAX_VALUE) // It stays so.
-    void aReplicaThatIsNotTrustedDoesNotKeepTheNodeFromSayingHowOldItsDataIs() throws Exception {
+    void lagIsReportedDespiteADistrustedReplica() throws Exception {
         divideOnce();
         until(() -> has(nodes.get(0), 2) && isMember(0));
-        replica(0).supervisor().distrust("a test wants it");
+        replica(0).supervisor().quarantine("a test wants it");
         assertTrue(nodes.get(0).lag() >= 0);
     }
 
     /** A replica stops for its damage if the others are well, so they have to hear of each other's. */
     @Test
-    void aDamagedReplicaThatGoesOnSaysSo() throws Exception {
+    void damagedReplicaThatKeepsRunningReportsIt() throws Exception {
         beginAnew();
         divide(1);
         until(() -> has(nodes.get(0), 2));
@@ -336,7 +336,7 @@ class ShardReplicasTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void aReplicaThatIsFoundDamagedAtTheStartIsReplaced() throws Exception {
+    void replicaFoundDamagedAtStartupIsReplaced() throws Exception {
         beginAnew();
         join();
         join();
@@ -347,7 +347,7 @@ class ShardReplicasTest extends TestNodes {
                 && nodes.get(0).shards().map().part(2).parent() == 0);
         PeerId damaged = replica(1).context().self();
         nodes.get(1).close();
-        Path manifest = ReplicaMachine.data(replica(1).context().root()).resolve("MANIFEST");
+        Path manifest = ReplicaStateMachine.data(replica(1).context().root()).resolve("MANIFEST");
         byte[] bytes = Files.readAllBytes(manifest);
         bytes[bytes.length / 2]++;
         Files.write(manifest, bytes);

@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.route.LocalShard;
-import io.stave.server.cluster.route.Question;
 import io.stave.server.cluster.route.ShardClient;
 import io.stave.server.cluster.route.ShardMap.Part;
+import io.stave.server.cluster.route.ShardQuery;
 import io.stave.server.cluster.route.ShardService;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.service.Command;
@@ -20,12 +20,12 @@ import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Download;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -50,7 +50,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 
-/** A cluster whose data is spread over several shards while clients use it: nodes in one process. */
+/** Tests sharding a cluster of in-process nodes while clients use it. */
 @Timeout(600)
 @TestMethodOrder(OrderAnnotation.class)
 class ShardsTest extends TestNodes {
@@ -62,7 +62,7 @@ class ShardsTest extends TestNodes {
         AtomicBoolean over = new AtomicBoolean();
         List<CompletableFuture<Long>> clients = new ArrayList<>();
         for (int i = 0; i < COUNTERS; i++) {
-            Key counter = key("counter" + i);
+            NamespacedKey counter = key("counter" + i);
             int client = i;
             long before = run(i, new Add(counter, 0));
             clients.add(CompletableFuture.supplyAsync(() -> {
@@ -96,17 +96,17 @@ class ShardsTest extends TestNodes {
     /** The threads that answer other nodes also read the chunks. */
     @Test
     @Order(1) // while the group of all nodes has the data
-    void otherNodesReadManyPiecesOfLongValuesAtOnce() throws Exception {
+    void peersReadManyChunksConcurrently() throws Exception {
         upload(key("pieces"), new byte[2 * Value.CHUNK_LENGTH]);
         Value found = nodes.get(0).get(key("pieces"), Consistency.QUORUM).join();
         ByteBuffer header = ByteBuffer.allocate(7)
-                .put(ShardClient.FORM)
+                .put(ShardClient.HEADER_TAG)
                 .putInt(GroupContext.HOME)
-                .put(ShardClient.QUESTION)
+                .put(ShardClient.QUERY)
                 .put((byte) Consistency.ONE.ordinal())
                 .flip();
         ByteString request = ByteString.copyFrom(header)
-                .concat(ByteString.copyFrom(new Question.Piece(found, Value.CHUNK_LENGTH, 5).encode()));
+                .concat(ByteString.copyFrom(new ShardQuery.ReadChunk(found, Value.CHUNK_LENGTH, 5).encode()));
         Shards shards = nodes.get(0).shards();
         ShardService service = new ShardService(shards.home(), shards::local, shards.messenger());
         List<CompletableFuture<ByteString>> pieces = new ArrayList<>();
@@ -121,7 +121,7 @@ class ShardsTest extends TestNodes {
 
     @Test
     @Order(2)
-    void clientsGoOnWhileTheDataIsDivided() throws Exception {
+    void clientsAreServedDuringASplit() throws Exception {
         byte[] value = new byte[2 * Value.CHUNK_LENGTH];
         new Random(1).nextBytes(value);
         upload(key("long"), value);
@@ -160,7 +160,7 @@ class ShardsTest extends TestNodes {
     }
 
     @Test
-    void clientsCountOnWhenAllNodesHaveStartedAgain() throws Exception {
+    void countersContinueAfterAFullRestart() throws Exception {
         divideOnce();
         whileCounting(() -> {});
         long count = nodes.get(0).count(Namespace.DEFAULT, Consistency.QUORUM).join();
@@ -172,7 +172,7 @@ class ShardsTest extends TestNodes {
     }
 
     @Test
-    void listsLongValuesAndTransactionsSpanShardsOrSayWhyNot() throws Exception {
+    void multiKeyOperationsSpanShardsOrFailClearly() throws Exception {
         divideOnce();
         List<String> names = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
@@ -182,7 +182,7 @@ class ShardsTest extends TestNodes {
         assertTrue(nodes.get(0).stats().keys() >= names.size(), "those of all shards");
         byte[] value = new byte[2 * Value.CHUNK_LENGTH + 5];
         new Random(1).nextBytes(value);
-        for (Key key : List.of(key("long"), key("longer"))) { // which lie in different ones
+        for (NamespacedKey key : List.of(key("long"), key("longer"))) { // which lie in different ones
             upload(key, value);
             Value found = nodes.get(0).get(key, Consistency.QUORUM).join();
             try (Download download = nodes.get(0).open(found)) {
@@ -219,7 +219,7 @@ class ShardsTest extends TestNodes {
     }
 
     @Test
-    void whatHasNothingToDoWithEachOtherIsCarriedOutInAllShards() throws Exception {
+    void independentCommandsMaySpanShards() throws Exception {
         divideOnce();
         List<Command> adds = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
@@ -233,7 +233,7 @@ class ShardsTest extends TestNodes {
         }
     }
 
-    private void upload(Key key, byte[] value) {
+    private void upload(NamespacedKey key, byte[] value) {
         try (Upload upload = nodes.get(0).upload(key, Consistency.QUORUM)) {
             for (int from = 0; from < value.length; from += Value.CHUNK_LENGTH) {
                 upload.add(Arrays.copyOfRange(value, from, Math.min(value.length, from + Value.CHUNK_LENGTH)))
@@ -245,7 +245,7 @@ class ShardsTest extends TestNodes {
 
     @Test
     @Tag("long")
-    void nodesComeAndGoWhileClientsCount() throws Exception {
+    void countersStayCorrectWhileNodesJoinAndLeave() throws Exception {
         beginAnew();
         join();
         join();
@@ -260,14 +260,14 @@ class ShardsTest extends TestNodes {
                 until(() -> client.hasLeft(last));
             }
             until(() -> isSettled(3));
-            try (ReplicatedStore removed = nodes.remove(3)) {
+            try (ClusterService removed = nodes.remove(3)) {
                 until(() -> refuses(removed));
             }
         });
     }
 
     /** A node that was removed passes nothing on. */
-    private static boolean refuses(ReplicatedStore node) {
+    private static boolean refuses(ClusterService node) {
         try {
             Value unused = node.get(key("a"), Consistency.QUORUM).join();
             return false;

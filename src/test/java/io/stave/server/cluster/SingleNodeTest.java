@@ -11,13 +11,13 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.control.RecoveryProtocol;
 import io.stave.server.cluster.group.ClusterClock;
-import io.stave.server.cluster.group.Comparison.Result;
 import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.route.Shards;
-import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.cluster.wire.Fields;
-import io.stave.server.cluster.wire.Link;
+import io.stave.server.cluster.wire.PeerLink;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Put;
@@ -35,7 +35,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a cluster of one node shows as well as a larger one. */
+/** Tests cluster behavior that a single node is enough to show. */
 @Timeout(600)
 class SingleNodeTest extends TestNodes {
 
@@ -49,7 +49,7 @@ class SingleNodeTest extends TestNodes {
 
     /** The engine brings it all again. */
     @Test
-    void whatTheLogHasIsAppliedOnceHoweverOftenTheNodeStarts() throws Exception {
+    void logEntriesApplyOnceAcrossRestarts() throws Exception {
         for (int sum = 1; sum <= 3; sum++) {
             assertEquals(sum, run(0, new Add(key("counter"), 1)));
             restart(0);
@@ -58,11 +58,11 @@ class SingleNodeTest extends TestNodes {
 
     /** Those that were lost may have given the next ones, for locks that somebody still holds. */
     @Test
-    void versionsRiseWhenTheClusterGoesOnWithoutNodes() throws Exception {
+    void quorumRecoveryRaisesVersions() throws Exception {
         assertTrue(put() < 1L << 40);
         String self = nodes.get(0).member().self().toString();
         Struct begin = Fields.of("epoch", 1, "members", List.of(self), "lost", List.of("127.0.0.1:1:5"));
-        Struct begun = new Control(nodes.get(0).network())
+        Struct begun = new ControlPlane(nodes.get(0).network())
                 .ask(nodes.get(0).member().self().getEndpoint(), RecoveryProtocol.BEGIN_EPOCH.name(), begin)
                 .get(1, TimeUnit.MINUTES);
         assertTrue(begun.containsFields("last"));
@@ -92,7 +92,7 @@ class SingleNodeTest extends TestNodes {
 
     /** Or a write that this node has taken alone would wait until another node leads. */
     @Test
-    void aLeaderThatDoesNotSayWhatTimeItIsHadTheTimeOfDayWhenItAnswered() {
+    void responseWithoutLogTimeFallsBackToTheWallClock() {
         Endpoint node = new Endpoint("127.0.0.2", 1);
         Shards shards = nodes.get(0).shards();
         ClusterClock clock = shards.home().context().node().clock();
@@ -102,12 +102,12 @@ class SingleNodeTest extends TestNodes {
         assertTrue(shards.logTime(8) > before - 10_000);
         assertTrue(shards.logTime(8) < clock.millis() - 3_000, "a lock may have been taken since its last answer");
         shards.replicas(Map.of(node, led(9, 5_000)));
-        assertEquals(5_000 - Link.LEEWAY_MILLIS, shards.logTime(9));
+        assertEquals(5_000 - PeerLink.LEEWAY_MILLIS, shards.logTime(9));
     }
 
     /** Or a write that this node takes alone would overwrite what the new shard has under lower versions. */
     @Test
-    void whatAShardWritesAfterADivisionCountsOnlyWhenThisNodeKnowsOfThat() throws Exception {
+    void postSplitVersionsCountOnlyOnceTheSplitIsKnown() throws Exception {
         beginAnew();
         divide(1);
         Shards shards = nodes.get(0).shards();
@@ -157,8 +157,8 @@ class SingleNodeTest extends TestNodes {
     }
 
     @Test
-    void lifetimesAreLeftAloneAndTimesOfDayAreFollowed() {
-        until(() -> nodes.get(0).takesHandOffs()); // Then all nodes are known to have this release.
+    void ttlsAreKeptAndAbsoluteExpiriesTrackTheWallClock() {
+        until(() -> nodes.get(0).acceptsHandOffs()); // Then all nodes are known to have this release.
         // Another test may have let hours pass in the log, which notes that within a second.
         until(() -> Math.abs(timeOfDayInLog() - System.currentTimeMillis()) < 1_000);
         long now = System.currentTimeMillis();
@@ -183,8 +183,8 @@ class SingleNodeTest extends TestNodes {
 
     /** No entry of the log has said yet that time has gone on. */
     @Test
-    void transactionsDoNotReadWhatHasExpiredThoughNobodyWrites() {
-        until(() -> nodes.get(0).takesHandOffs()); // Then lifetimes are in the log.
+    void transactionsSeeNoExpiredKeysOnAnIdleLog() {
+        until(() -> nodes.get(0).acceptsHandOffs()); // Then lifetimes are in the log.
         put("lock", Command.in(HOUR));
         letPass(2);
         Transaction read = Transaction.of(new Command.Get(key("lock")));

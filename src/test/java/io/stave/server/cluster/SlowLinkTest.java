@@ -11,20 +11,20 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import com.google.protobuf.Message;
-import io.stave.server.cluster.wire.Authority;
-import io.stave.server.cluster.wire.Identity;
-import io.stave.server.cluster.wire.LateException;
-import io.stave.server.cluster.wire.Listener;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.CertificateAuthority;
+import io.stave.server.cluster.wire.LateResponseException;
+import io.stave.server.cluster.wire.NodeIdentity;
+import io.stave.server.cluster.wire.PeerNetwork;
+import io.stave.server.cluster.wire.PeerServer;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Large messages on a link of 0.8 Mbit/s, where they take longer than their timeout. */
+/** Tests large messages on a 0.8 Mbit/s link, where sending them takes longer than their timeout. */
 class SlowLinkTest {
 
-    private static final Identity NODE = Authority.create().issue("127.0.0.1");
+    private static final NodeIdentity NODE = CertificateAuthority.create().issue("127.0.0.1");
     private static final ByteString LARGE = ByteString.copyFrom(new byte[450_000]);
     private static final int TIMEOUT_MILLIS = 2_500;
 
@@ -38,10 +38,10 @@ class SlowLinkTest {
             .setCommittedIndex(1)
             .build();
 
-    private Network server;
-    private Network client;
-    private Listener listener;
-    private TestLine line;
+    private PeerNetwork server;
+    private PeerNetwork client;
+    private PeerServer listener;
+    private StallingLink line;
 
     private record Replying(String interest, Message reply) implements RpcProcessor<Message> {
         @Override
@@ -53,13 +53,13 @@ class SlowLinkTest {
     @BeforeEach
     void connect() throws Exception {
         Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
-        server = new Network(NODE);
-        client = new Network(NODE);
-        listener = new Listener(server, at);
+        server = new PeerNetwork(NODE);
+        client = new PeerNetwork(NODE);
+        listener = new PeerServer(server, at);
         listener.registerProcessor(new Replying(AppendEntriesRequest.class.getName(), HEARTBEAT));
         listener.registerProcessor(new Replying(BytesValue.class.getName(), BytesValue.of(LARGE)));
         listener.init(null);
-        line = new TestLine(at);
+        line = new StallingLink(at);
         client.link(line.near()).ready().get();
         client.dataLink(line.near()).ready().get();
         line.throttle(100_000);
@@ -75,14 +75,14 @@ class SlowLinkTest {
 
     private CompletableFuture<Message> call(Message request) {
         CompletableFuture<Message> reply = new CompletableFuture<>();
-        client.call(line.near(), request, TIMEOUT_MILLIS, LateException.allowed((answer, failure) -> {
+        client.call(line.near(), request, TIMEOUT_MILLIS, LateResponseException.tolerate((answer, failure) -> {
             boolean unused = answer == null ? reply.completeExceptionally(failure) : reply.complete(answer);
         }));
         return reply;
     }
 
     @Test
-    void heartbeatOvertakesEntriesWhichArriveInTheEnd() throws Exception {
+    void heartbeatOvertakesEntriesThatEventuallyArrive() throws Exception {
         assertEquals("", client.slowLinks());
         CompletableFuture<Message> entries =
                 call(HEARTBEAT.toBuilder().setData(LARGE).build());

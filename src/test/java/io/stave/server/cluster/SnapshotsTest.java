@@ -8,7 +8,7 @@ import com.alipay.sofa.jraft.NodeManager;
 import io.stave.server.cluster.node.NodeDirectory;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.Put;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -19,11 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Copies of the data that take the place of the log. */
+/** Tests Raft snapshots. */
 class SnapshotsTest extends TestNodes {
 
     /** Has a node take one; returns whether it has. It may set the margin back at any time. */
-    static boolean snapshot(ReplicatedStore node) {
+    static boolean snapshot(ClusterService node) {
         Node engine = NodeManager.getInstance().get("data", node.member().self());
         engine.getOptions().setSnapshotLogIndexMargin(0);
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
@@ -33,7 +33,7 @@ class SnapshotsTest extends TestNodes {
 
     /** A backup had verified the segment before. Who got it would never start again. */
     @Test
-    void noSnapshotIsMadeOfADamagedSegment() throws Exception {
+    void corruptSegmentPreventsASnapshot() throws Exception {
         beginAnew();
         byte[] value = "what a disk is going to change".getBytes(StandardCharsets.US_ASCII);
         run(0, new Put(key("k"), value));
@@ -61,7 +61,7 @@ class SnapshotsTest extends TestNodes {
     }
 
     @Test
-    void whatACrashHasLeftOfTheDataBeforeASnapshotIsDeleted() throws Exception {
+    void oldDataLeftByACrashedInstallIsDeleted() throws Exception {
         beginAnew();
         Path old = Files.createDirectory(
                 NodeDirectory.of(directory.resolve("node0")).resolve("data.old"));
@@ -72,9 +72,9 @@ class SnapshotsTest extends TestNodes {
     /** Its data is another store by then than the one that it has copied before. */
     @Test
     @Tag("long")
-    void aNodeThatHasTakenOverACopyMakesCopiesAgain() throws Exception {
+    void nodeTakesSnapshotsAfterInstallingOne() throws Exception {
         beginAnew();
-        Key counter = key("counter");
+        NamespacedKey counter = key("counter");
         join();
         join();
         run(0, new Add(counter, 1));

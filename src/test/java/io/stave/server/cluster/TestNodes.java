@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Transaction;
@@ -35,8 +35,8 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The nodes of a cluster in one process, one at first. The tests of a class share them: each leaves all of them open
- * and well, and uses keys of its own. A test that cannot do so calls {@link #beginAnew} first.
+ * Base class for tests of an in-process cluster, which starts with one node. The tests of a class share the nodes, so
+ * each must leave them running and healthy and use its own keys. A test that cannot must call {@link #beginAnew} first.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class TestNodes {
@@ -46,7 +46,7 @@ public abstract class TestNodes {
     /** Where the nodes have their data, in {@code node0} and so on. */
     public Path directory;
 
-    public final List<ReplicatedStore> nodes = new ArrayList<>();
+    public final List<ClusterService> nodes = new ArrayList<>();
     String invitation;
     private boolean isNew;
     private boolean isSpent;
@@ -83,7 +83,7 @@ public abstract class TestNodes {
         directory = Files.createTempDirectory(place, "cluster");
         ahead = 0;
         nanosAhead = 0;
-        invitation = Founding.found(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
+        invitation = ClusterBootstrap.create(directory.resolve("node0"), "127.0.0.1:" + NetworkTest.freePort());
         nodes.add(open(0));
     }
 
@@ -101,10 +101,10 @@ public abstract class TestNodes {
         return "";
     }
 
-    ReplicatedStore open(int node) throws IOException {
+    ClusterService open(int node) throws IOException {
         Path data = directory.resolve("node" + node);
-        Machine real = Machine.of(data);
-        Machine machine = new Machine() {
+        NodeHost real = NodeHost.of(data);
+        NodeHost machine = new NodeHost() {
             @Override
             public long millis() {
                 return real.millis() + ahead;
@@ -125,7 +125,7 @@ public abstract class TestNodes {
                 return real.totalBytes();
             }
         };
-        return ReplicatedStore.open(data, machine, Map.of(), region(node));
+        return ClusterService.open(data, machine, Map.of(), region(node));
     }
 
     void restart(int node) throws IOException {
@@ -135,8 +135,8 @@ public abstract class TestNodes {
 
     void join() throws IOException {
         int node = nodes.size();
-        Founding.join(directory.resolve("node" + node), invitation, "127.0.0.1:" + NetworkTest.freePort());
-        ReplicatedStore joining = open(node);
+        ClusterBootstrap.join(directory.resolve("node" + node), invitation, "127.0.0.1:" + NetworkTest.freePort());
+        ClusterService joining = open(node);
         nodes.add(joining);
         until(() -> joining.health().ready());
     }
@@ -157,19 +157,19 @@ public abstract class TestNodes {
 
     @AfterAll
     void close() {
-        nodes.forEach(ReplicatedStore::close);
+        nodes.forEach(ClusterService::close);
         nodes.clear();
         isSpent = false;
     }
 
-    static String address(ReplicatedStore node) {
+    static String address(ClusterService node) {
         return node.member().self().getEndpoint().toString();
     }
 
-    ReplicatedStore leader() {
-        List<ReplicatedStore> found = new ArrayList<>();
+    ClusterService leader() {
+        List<ClusterService> found = new ArrayList<>();
         until(() -> found.addAll(
-                nodes.stream().filter(node -> node.member().leads()).toList()));
+                nodes.stream().filter(node -> node.member().isLeader()).toList()));
         return found.get(0);
     }
 
@@ -184,7 +184,7 @@ public abstract class TestNodes {
     }
 
     /** A request waits ten seconds for an election, and two on a node that has not reached a leader for long. */
-    static void awaitReady(Collection<ReplicatedStore> nodes) {
+    static void awaitReady(Collection<ClusterService> nodes) {
         until(() -> nodes.stream().allMatch(node -> node.health().ready()));
     }
 
@@ -210,8 +210,8 @@ public abstract class TestNodes {
         }
     }
 
-    public static Key key(String name) {
-        return Key.of(Namespace.DEFAULT, name.getBytes(US_ASCII));
+    public static NamespacedKey key(String name) {
+        return NamespacedKey.of(Namespace.DEFAULT, name.getBytes(US_ASCII));
     }
 
     long run(int node, Command command) {
@@ -242,7 +242,7 @@ public abstract class TestNodes {
 
     void ask(int count) throws IOException {
         try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
-            insist(() -> client.divide(count));
+            insist(() -> client.split(count));
         }
     }
 
@@ -270,7 +270,7 @@ public abstract class TestNodes {
     }
 
     /** Waits until all nodes know of so many shards, and none is still being made. */
-    static void awaitShards(List<ReplicatedStore> nodes, int count) {
+    static void awaitShards(List<ClusterService> nodes, int count) {
         until(() -> nodes.stream().allMatch(node -> {
             List<Part> parts = node.shards().map().shards();
             return parts.size() == count

@@ -9,9 +9,9 @@ import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
-import io.stave.server.backup.Schedule;
+import io.stave.server.backup.BackupScheduler;
+import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;
-import io.stave.server.cluster.Founding;
 import io.stave.server.cluster.NetworkTest;
 import io.stave.server.cluster.TestNodes;
 import io.stave.server.run.Server;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Backups of a running server, by the commands that people type, and on a schedule. */
+/** Tests backups of a running server, from the command line and on a schedule. */
 class BackupCommandTest {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -49,7 +49,7 @@ class BackupCommandTest {
     @TempDir
     private Path directory;
 
-    private String run(BackupCommand.OnTarget command, Object... words) throws IOException {
+    private String run(BackupCommand.TargetCommand command, Object... words) throws IOException {
         out.reset();
         String[] typed = new String[words.length];
         for (int i = 0; i < words.length; i++) {
@@ -87,7 +87,7 @@ class BackupCommandTest {
     /** Has the data of the one node of a cluster spread over two shards. */
     private static void divide(Path data) throws Exception {
         try (ClusterClient client = new ClusterClient(data)) {
-            TestNodes.insist(() -> client.divide(2));
+            TestNodes.insist(() -> client.split(2));
             while (client.shards().size() < 2) {
                 Thread.sleep(50);
             }
@@ -102,7 +102,7 @@ class BackupCommandTest {
 
     /** The system takes some hundred bytes for the address of a socket. */
     @Test
-    void theServerIsReachedInADirectoryWithALongName() throws IOException {
+    void serverIsReachableInADirectoryWithALongPath() throws IOException {
         Path data = directory.resolve("d".repeat(200)).resolve("e".repeat(200));
         try (Server server = start(data)) {
             put(server, "world");
@@ -112,9 +112,9 @@ class BackupCommandTest {
     }
 
     @Test
-    void howLongABackupIsKeptIsNotRounded() {
+    void retentionIsDisplayedWithoutRounding() {
         String said = List.of("20s", "90m", "1d", "36h", "7d").stream()
-                .map(time -> BackupCommand.ListAll.kept(Typed.time("--keep", time)))
+                .map(time -> BackupCommand.ListAll.kept(OptionValues.time("--keep", time)))
                 .toList()
                 .toString();
         assertEquals("[20 s, 90 min, 24 h, 36 h, 7 days]", said);
@@ -122,7 +122,7 @@ class BackupCommandTest {
 
     @Test
     @Tag("long")
-    void eachBackupBecomesAServerOrAClusterAndThatHasBackupsToo() throws Exception {
+    void backupRestoresAsServerOrClusterThatCanBeBackedUp() throws Exception {
         Path target = directory.resolve("target");
         Path data = directory.resolve("data");
         try (Server server = start(data)) {
@@ -140,7 +140,7 @@ class BackupCommandTest {
         }
         Path second = directory.resolve("second");
         run(new BackupCommand.Restore(terminal), target, "--data", second);
-        Founding.found(second, "127.0.0.1:" + NetworkTest.freePort());
+        ClusterBootstrap.create(second, "127.0.0.1:" + NetworkTest.freePort());
         try (Server node = start(second)) {
             await(node, "/readyz", "ready\n"::equals);
             assertEquals("two", get(node, "/kv/hello"));
@@ -168,7 +168,7 @@ class BackupCommandTest {
 
     /** The checkpoint there is one of the store that was moved away. */
     @Test
-    void aServerWhoseDataABackupHasReplacedIsBackedUpAgain() throws IOException {
+    void restoredServerCanBeBackedUpAgain() throws IOException {
         Path target = directory.resolve("target");
         Path data = directory.resolve("data");
         try (Server server = start(data)) {
@@ -190,10 +190,11 @@ class BackupCommandTest {
 
     /** Without its disk the directory is empty, and looks like a new one. */
     @Test
-    void aTargetThatIsGoneAfterARestartIsMissed() throws Exception {
+    void targetMissingAfterARestartIsReported() throws Exception {
         Path target = directory.resolve("target");
         Path data = directory.resolve("data");
-        Schedule.Plan plan = new Schedule.Plan(target.toString(), Duration.ofHours(1), Duration.ofDays(7));
+        BackupScheduler.Plan plan =
+                new BackupScheduler.Plan(target.toString(), Duration.ofHours(1), Duration.ofDays(7));
         try (Server server = start(data)) {
             server.startBackups(plan);
             await(server, "/metrics", figures -> figures.matches("(?s).*\nstave_backup_age_seconds [0-9].*"));
@@ -208,10 +209,11 @@ class BackupCommandTest {
     }
 
     @Test
-    void backupsOnAScheduleTellTheirAgeAndWhatIsWrongAndTheServerStaysReady() throws Exception {
+    void scheduleReportsAgeAndErrorsWithoutAffectingReadiness() throws Exception {
         Path target = directory.resolve("target");
         Files.writeString(target, "in the way");
-        Schedule.Plan plan = new Schedule.Plan(target.toString(), Duration.ofHours(1), Duration.ofDays(7));
+        BackupScheduler.Plan plan =
+                new BackupScheduler.Plan(target.toString(), Duration.ofHours(1), Duration.ofDays(7));
         try (Server server = start(directory.resolve("data"))) {
             server.startBackups(plan);
             await(server, "/metrics", figures -> figures.contains("stave_backup_failures_total 1.0"));
@@ -228,7 +230,7 @@ class BackupCommandTest {
     }
 
     @Test
-    void restoreThatWasEndedEarlyIsNoEmptyServer() throws IOException {
+    void interruptedRestoreDoesNotStartAsAnEmptyServer() throws IOException {
         Path data = directory.resolve("data");
         Files.createDirectories(data.resolve("restoring/store"));
         assertThrows(StartException.class, () -> start(data).close());
@@ -238,7 +240,7 @@ class BackupCommandTest {
     }
 
     @Test
-    void withoutAServerThereIsNoBackup() {
+    void backupRequiresARunningServer() {
         CommandException refusal = assertThrows(
                 CommandException.class,
                 () -> run(new BackupCommand.Create(terminal), directory.resolve("target"), "--data", directory));

@@ -23,7 +23,7 @@ import io.stave.server.run.Server;
 import io.stave.server.run.StartException;
 import io.stave.server.run.TestServer;
 import io.stave.server.service.ServiceException;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import java.io.ByteArrayOutputStream;
@@ -53,7 +53,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.exceptions.JedisDataException;
 
-/** From one server to two that hold the same, and back to one, by the commands that people type. */
+/** Tests growing one server to two replicas and shrinking back to one, from the command line. */
 class ClusterCommandTest {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -120,7 +120,7 @@ class ClusterCommandTest {
     }
 
     @Test
-    void aServerOnItsOwnBecomesACluster() throws Exception {
+    void standaloneServerBecomesACluster() throws Exception {
         Path first = directory.resolve("first");
         Path second = directory.resolve("second");
         long version;
@@ -149,7 +149,7 @@ class ClusterCommandTest {
 
     @Test
     @Tag("long")
-    void aNodeLeavesWhenAnotherHasTakenItsPlace() throws Exception {
+    void nodeLeavesAfterItsReplacementJoins() throws Exception {
         Path first = directory.resolve("first");
         String word = find(
                 "--join (\\S+)",
@@ -179,13 +179,13 @@ class ClusterCommandTest {
 
     /** It does not know yet that the cluster has tokens. */
     @Test
-    void aNodeThatIsRestartedWhileItJoinsLetsNobodyIn() throws Exception {
+    void nodeRestartedWhileJoiningRejectsClients() throws Exception {
         Path first = directory.resolve("first");
         Path second = directory.resolve("second");
         String word = find(
                 "--join (\\S+)",
                 run(new ClusterCommand.Create(terminal), first, "--cluster-address=127.0.0.1:" + TourNode.freePort()));
-        String token = new Access(first).create(new Grant("shop", Right.READ, null));
+        String token = new AccessControl(first).create(new Grant("shop", Right.READ, null));
         try (Server founder = start(first, null)) {
             start(second, word).close();
             try (Server other = start(second, null)) {
@@ -204,7 +204,7 @@ class ClusterCommandTest {
     }
 
     @Test
-    void aNodeJoinsWithAnEmptyDirectoryAlone() throws Exception {
+    void joinRequiresAnEmptyDirectory() throws Exception {
         start(directory, null).close();
         StartException refusal = assertThrows(StartException.class, () -> start(directory, "127.0.0.1:1/x"));
         assertTrue(refusal.getMessage().contains("empty --data"), refusal.getMessage());
@@ -231,7 +231,7 @@ class ClusterCommandTest {
     /** With one node of two: it keeps the writes until the other is back. */
     @Test
     @Tag("long")
-    void aNodeAloneTakesPlainWritesAtOne() throws Exception {
+    void isolatedNodeAcceptsPlainWritesAtConsistencyOne() throws Exception {
         Path first = directory.resolve("first");
         String word = find(
                 "--join (\\S+)",
@@ -284,7 +284,7 @@ class ClusterCommandTest {
     /** Clients for Redis Cluster learn which node leads which slots, and what lies in one slot works together. */
     @Test
     @Tag("long")
-    void clientsForRedisClusterFindTheShards() throws Exception {
+    void redisClusterClientsDiscoverTheShards() throws Exception {
         Path data = directory.resolve("node");
         String unused =
                 run(new ClusterCommand.Create(terminal), data, "--cluster-address=127.0.0.1:" + TourNode.freePort());

@@ -22,7 +22,7 @@ import net.jqwik.api.constraints.StringLength;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A file of settings says what its writer meant, or is refused with the line. */
+/** Tests that a configuration file is parsed as its author intended, or rejected with the offending line. */
 class ConfigFileTest {
 
     private static final List<String> NAMES = List.of("data", "http-port", "allow");
@@ -47,7 +47,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void whatPeopleWriteReadsLikeTheCleanLine() throws IOException {
+    void commonSyntaxVariantsAreAccepted() throws IOException {
         for (String line : List.of(
                 "data = shop",
                 "data=shop",
@@ -79,7 +79,7 @@ class ConfigFileTest {
     }
 
     @Test
-    void whatIsNotClearIsRefusedWithItsLine() {
+    void ambiguousLinesAreRejectedWithTheirLocation() {
         for (String line : List.of(
                 "[server]",
                 "= 1",
@@ -106,7 +106,7 @@ class ConfigFileTest {
 
     /** Whoever has data in such a directory must not get an empty store beside it. */
     @Test
-    void aDirectoryThatIsCalledLikeTheWholeLineIsNotPassedOver() throws IOException {
+    void existingDirectoryNamedWithACommentIsNotIgnored() throws IOException {
         Path odd = directory.resolve("shop # where the data is");
         Path file = Files.writeString(directory.resolve("stave.conf"), "data = " + odd);
         assertEquals(
@@ -118,7 +118,7 @@ class ConfigFileTest {
 
     /** The form of Java's properties, which programs write, is understood as Java does. */
     @Property(tries = 500, seed = "41")
-    void whatJavaHasWrittenIsReadAsJavaDoes(
+    void javaPropertiesOutputIsParsedCompatibly(
             @ForAll
                     @StringLength(min = 1, max = 12)
                     @Chars({'a', 'u', '0', ' ', '\\', '#', '!', '=', ':', ',', 'é', '€'})
@@ -134,7 +134,7 @@ class ConfigFileTest {
     }
 
     @Property(tries = 1_000, seed = "41")
-    void anyTextIsReadOrRefused(
+    void arbitraryTextIsParsedOrRejected(
             @ForAll
                     @StringLength(max = 12)
                     @Chars({'a', 'n', 'u', '0', ' ', '\n', '\r', '\t', '\\', '#', ';', '"', '\'', '=', ':'})

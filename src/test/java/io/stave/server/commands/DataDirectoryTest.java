@@ -17,14 +17,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is made before a server starts, and what is left if it does not. */
+/** Tests preparation of the data directory, and cleanup if the server fails to start. */
 class DataDirectoryTest {
 
     @TempDir
     private Path directory;
 
     @Test
-    void nobodyElseMayReadTheStoreAlsoWhereOthersMayEnterTheDirectory() throws IOException {
+    void storeIsOwnerOnlyEvenInAWorldReadableDirectory() throws IOException {
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         assertTrue(DataDirectory.prepare(directory, false));
         try (Server server = TestServer.in(directory).start()) {
@@ -35,12 +35,12 @@ class DataDirectoryTest {
                     "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve(name))));
         }
         assertFalse(DataDirectory.prepare(directory, false), "its store is not new any more");
-        DataDirectory.giveUp(directory);
+        DataDirectory.removeIfEmpty(directory);
         assertTrue(Files.exists(directory.resolve("store/MANIFEST")));
     }
 
     @Test
-    void backupsDoNotBelongIntoTheDirectoryOfTheServer() throws IOException {
+    void backupTargetInsideTheDataDirectoryIsRejected() throws IOException {
         Path data = Files.createDirectories(directory.resolve("data"));
         Files.createDirectories(data.resolve("checkpoint"));
         Path link = Files.createSymbolicLink(directory.resolve("link"), data);
@@ -60,9 +60,9 @@ class DataDirectoryTest {
 
     /** An empty store would keep the directory from joining a cluster, and from a restore. */
     @Test
-    void aServerThatDidNotStartLeavesNoStore() throws IOException {
+    void failedStartLeavesNoStore() throws IOException {
         assertTrue(DataDirectory.prepare(directory, false));
-        DataDirectory.giveUp(directory);
+        DataDirectory.removeIfEmpty(directory);
         assertFalse(DataDirectory.prepare(directory, true));
         try (Stream<Path> left = Files.list(directory)) {
             assertEquals(List.of(), left.toList());

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.server.Main;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Value;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -33,12 +33,12 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code stave follow}, as a process of its own. */
+/** Tests {@code stave follow} in a child process. */
 class FollowCommandTest {
 
     private static final Pattern LAG = Pattern.compile("lag ([0-9.]+) (ms|s), .*");
     private static final int KILLS = 2;
-    private static final int LONGEST_LIFE_MILLIS = 300;
+    private static final int MAX_RUN_MILLIS = 300;
 
     /** So long a line may be on its way. */
     private static final int PRINTING_MILLIS = 3_500;
@@ -89,15 +89,16 @@ class FollowCommandTest {
         }
     }
 
-    private static int number(LocalStore store, String namespace, String key) {
-        Value value = store.get(Key.of(Namespace.of(namespace), key.getBytes(UTF_8)), Consistency.ONE)
+    private static int number(StandaloneService store, String namespace, String key) {
+        Value value = store.get(NamespacedKey.of(Namespace.of(namespace), key.getBytes(UTF_8)), Consistency.ONE)
                 .join();
         return value == null ? -1 : Integer.parseInt(new String(value.bytes(), UTF_8));
     }
 
     /** {@return the number that the copy has, which no batch may have reached in part} */
     private int copied(String namespace) {
-        try (LocalStore store = LocalStore.open(directory.resolve("copy/store"), Durability.OS, Map.of())) {
+        try (StandaloneService store =
+                StandaloneService.open(directory.resolve("copy/store"), Durability.OS, Map.of())) {
             int number = number(store, namespace, "a");
             assertEquals(number, number(store, namespace, "b"));
             return number;
@@ -105,7 +106,7 @@ class FollowCommandTest {
     }
 
     @Test
-    void copySurvivesKillsAndSaysHowOldItIs() throws Exception {
+    void copySurvivesKillsAndReportsItsLag() throws Exception {
         Random random = new Random(45);
         HttpClient client = HttpClient.newHttpClient();
         try (Server server = TestServer.in(directory.resolve("source")).start()) {
@@ -127,7 +128,7 @@ class FollowCommandTest {
                 Process process = follow(server);
                 try (BufferedReader printed = process.inputReader()) {
                     awaitLag(printed, () -> Long.MAX_VALUE, new StringBuilder());
-                    Thread.sleep(random.nextInt(LONGEST_LIFE_MILLIS)); // the moment of the kill
+                    Thread.sleep(random.nextInt(MAX_RUN_MILLIS)); // the moment of the kill
                 } finally {
                     assertTrue(process.isAlive());
                     int unused = process.destroyForcibly().waitFor();

@@ -33,7 +33,7 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import redis.clients.jedis.Jedis;
 
-/** Flags, environment and file say the same under the same names. */
+/** Tests that flags, environment variables and the configuration file set the same settings under the same names. */
 class SettingsTest {
 
     @TempDir
@@ -43,7 +43,7 @@ class SettingsTest {
         ServeCommand command = new ServeCommand(Terminal.ofThisProcess());
         CommandLine line = new CommandLine(command);
         line.parseArgs(flags);
-        var unused = command.lookAround(environment);
+        var unused = command.applyConfigSources(environment);
         return command.settings();
     }
 
@@ -52,7 +52,7 @@ class SettingsTest {
     }
 
     @Test
-    void aServerListensOnEachAddress() throws IOException, InterruptedException {
+    void serverListensOnEveryConfiguredAddress() throws IOException, InterruptedException {
         Settings settings = settings(
                 Map.of(),
                 "--data=" + directory,
@@ -77,7 +77,7 @@ class SettingsTest {
     }
 
     @Test
-    void nothingHasToBeSet() {
+    void allSettingsHaveDefaults() {
         Settings settings = settings(Map.of());
         assertEquals(Path.of("stave-data"), settings.data());
         assertEquals("127.0.0.1", settings.host());
@@ -88,7 +88,7 @@ class SettingsTest {
 
     /** The server keeps its store below the directory: in that of a program it would be empty, and the data missing. */
     @Test
-    void theStoreOfAProgramIsNoDirectoryForAServer() {
+    void libraryStoreIsRejectedAsADataDirectory() {
         Stave.open(directory).close();
         Settings settings = settings(Map.of(), "--data", directory.toString(), "--http-port=0", "--redis-port=0");
         StartException refusal =
@@ -98,7 +98,7 @@ class SettingsTest {
 
     /** Clients of the cluster would take its answers for those of the node. */
     @Test
-    void aServerOnItsOwnDoesNotBeginWhereANodeHasLostItsData() throws IOException {
+    void standaloneServerDoesNotStartWhereANodeLostItsData() throws IOException {
         Path data = directory.resolve("data");
         Files.writeString(directory.resolve("data.node"), "127.0.0.1:1\n");
         Settings settings = settings(Map.of(), "--data", data.toString(), "--http-port=0", "--redis-port=0");
@@ -109,13 +109,13 @@ class SettingsTest {
 
     /** Else the data of whoever tries the server here would become a part of the project. */
     @Test
-    void dataThatIsStoredInTheRepositoryByDefaultIsIgnoredByGit() throws IOException {
+    void defaultDataDirectoryIsIgnoredByGit() throws IOException {
         String data = "/" + settings(Map.of()).data() + "/";
         assertTrue(Files.readAllLines(Path.of(".gitignore")).contains(data));
     }
 
     @Test
-    void flagsGoBeforeTheEnvironmentAndThatBeforeTheFile() throws IOException {
+    void flagsOverrideEnvironmentWhichOverridesTheFile() throws IOException {
         Path file = file("# comment\nhttp-port = 1\nredis-port=2\nhost: ::1\ninsecure = true\nquota = a=1K,b=2G\n");
         Map<String, String> environment = Map.of("STAVE_CONFIG", file.toString(), "STAVE_REDIS_PORT", "3");
         Settings settings = settings(environment, "--data", "d", "--http-port=4");
@@ -128,7 +128,7 @@ class SettingsTest {
     }
 
     @Test
-    void aFileMaySayThingsAsPeopleDo() throws IOException {
+    void fileAcceptsLenientSyntax() throws IOException {
         Path file = file(
                 "insecure = yes\nquota = a=1K, b=2G\nallow = 10.0.0.0/8\nallow = ::1\nregion =\nweight = 3\nweight = 4");
         Settings settings = settings(Map.of("STAVE_CONFIG", file.toString()));
@@ -141,7 +141,7 @@ class SettingsTest {
 
     /** Each line in the file of the packages is a default or an example, and works when its # is taken away. */
     @Test
-    void thePackagesHaveAFileWithEverySetting() throws IOException {
+    void packagedConfigFileListsEverySetting() throws IOException {
         String lines = Files.readString(Path.of("src/main/package/stave.conf")).replaceAll("(?m)^#(?=[a-z-]+ = )", "");
         assertEquals(
                 10_000, settings(Map.of("STAVE_CONFIG", file(lines).toString())).maxConnections());
@@ -157,13 +157,13 @@ class SettingsTest {
     }
 
     @Test
-    void whatKubernetesSaysOfAServiceIsNotMeant() {
+    void kubernetesServiceVariablesAreIgnored() {
         assertEquals(
                 7379, settings(Map.of("STAVE_HTTP_PORT", "tcp://10.0.0.1:80")).httpPort());
     }
 
     @Test
-    void settingsWithWhichNobodyCouldBeServedAreRefused() {
+    void unusableSettingsAreRejected() {
         assertRefused("--max-connections=0");
         assertRefused("--slow-millis=-1");
         assertRefused("--weight=0");
@@ -180,7 +180,7 @@ class SettingsTest {
     }
 
     @Test
-    void aQuotaIsNeverLessThanWhatWasTyped() {
+    void quotaDoesNotOverflow() {
         assertEquals(
                 Map.of(Namespace.of("a"), 8_388_607L << 40),
                 settings(Map.of(), "--quota=a=8388607T").bytes());
@@ -189,7 +189,7 @@ class SettingsTest {
     }
 
     @Test
-    void aDirectoryThatCannotBeMadeIsNamedWithTheReason() throws IOException {
+    void directoryCreationErrorNamesPathAndCause() throws IOException {
         String file = file("").toString();
         ServeCommand command = new ServeCommand(Terminal.ofThisProcess());
         new CommandLine(command).parseArgs("--data", file, "--http-port=0", "--redis-port=0");
@@ -197,7 +197,7 @@ class SettingsTest {
     }
 
     @Test
-    void theLinesToPasteWorkWithTheSettings() {
+    void printedExamplesMatchTheSettings() {
         assertEquals(
                 List.of(
                         "Stave serves stave-data. Try:",
@@ -218,7 +218,7 @@ class SettingsTest {
     }
 
     @Test
-    void anAddressThatIsNotHereIsNotCalledTaken() {
+    void nonLocalAddressIsNotReportedAsInUse() {
         StartException refusal = assertThrows(
                 StartException.class,
                 () -> TestServer.in(directory).host("192.0.2.1", true).start());
@@ -226,7 +226,7 @@ class SettingsTest {
     }
 
     @Test
-    void aWrongValueIsLookedForWhereItStands() throws IOException {
+    void invalidValueErrorNamesItsSource() throws IOException {
         String file = file("redis-port = x").toString();
         Map<String, String> environment = Map.of("STAVE_HTTP_PORT", "y");
         assertEquals(
@@ -243,12 +243,12 @@ class SettingsTest {
     }
 
     @Test
-    void anEmptyVariableSaysNothing() {
+    void emptyVariableIsIgnored() {
         assertEquals(7379, settings(Map.of("STAVE_HTTP_PORT", "")).httpPort());
     }
 
     @Test
-    void aVariableThatIsAlmostOneOfOursWasMeantToBeIt() {
+    void misspelledVariableIsRejected() {
         CommandException refusal =
                 assertThrows(CommandException.class, () -> settings(Map.of("STAVE_HTPP_PORT", "80")));
         assertEquals("there is no variable STAVE_HTPP_PORT; did you mean STAVE_HTTP_PORT?", refusal.getMessage());
@@ -261,7 +261,7 @@ class SettingsTest {
     }
 
     @Test
-    void wrongNamesAreRefusedWithTheNearestRightOne() throws IOException {
+    void unknownNamesAreRejectedWithASuggestion() throws IOException {
         String file = file("redisport = 1").toString();
         CommandException refusal = assertThrows(CommandException.class, () -> settings(Map.of(), "--config", file));
         assertTrue(refusal.getMessage().endsWith("there is no option 'redisport'; did you mean redis-port?"));

@@ -19,7 +19,7 @@ class SystemdTest {
 
     /** A program takes the place of the one by which systemd is spoken to, and prints what it is to say. */
     @Test
-    void hearsThatTheServerIsReady(@TempDir Path directory) throws Exception {
+    void systemdIsNotifiedOfReadiness(@TempDir Path directory) throws Exception {
         Path program = Files.writeString(directory.resolve("systemd-notify"), "#!/bin/sh\necho \"said $@\"\n");
         assertTrue(program.toFile().setExecutable(true));
         ProcessBuilder builder = serve(directory.resolve("data"));
@@ -40,7 +40,7 @@ class SystemdTest {
 
     /** To be ended while it starts is no failure either. This one waits for a cluster that does not answer. */
     @Test
-    void aServerThatIsToldToEndWhileItStartsEndsWell(@TempDir Path directory) throws Exception {
+    void terminationDuringStartupExitsCleanly(@TempDir Path directory) throws Exception {
         int nobody;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             nobody = free.getLocalPort();

@@ -9,7 +9,7 @@ import io.stave.cli.common.CommandException;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant.Right;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** A token for the wrong directory protects nothing, though it looks as if it did. */
+/** Tests {@code stave token}. A token created in the wrong directory protects nothing, although it appears to. */
 class TokenCommandTest {
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -32,7 +32,7 @@ class TokenCommandTest {
     @TempDir
     private Path directory;
 
-    private void run(TokenCommand.InDirectory command, Path data, String... words) throws IOException {
+    private void run(TokenCommand.TokenSubcommand command, Path data, String... words) throws IOException {
         CommandLine line = new CommandLine(command);
         line.parseArgs(words);
         command.data = data;
@@ -40,11 +40,11 @@ class TokenCommandTest {
     }
 
     @Test
-    void theTokenAloneIsOnStandardOutputAndANewDirectoryIsMentioned() throws IOException {
+    void stdoutHasOnlyTheTokenAndANewDirectoryIsReported() throws IOException {
         Path fresh = directory.resolve("fresh");
         run(new TokenCommand.Create(terminal), fresh, "shop", "--right=read");
         String token = out.toString(StandardCharsets.UTF_8).strip();
-        new Access(fresh).of(token).check(Right.READ, null);
+        new AccessControl(fresh).of(token).check(Right.READ, null);
         assertTrue(err.toString(StandardCharsets.UTF_8).contains("--data " + fresh), err.toString());
         err.reset();
         run(new TokenCommand.Create(terminal), fresh, "other");
@@ -53,7 +53,7 @@ class TokenCommandTest {
     }
 
     @Test
-    void withdrawingTheLastTokenTellsWhatThatMeans() throws IOException {
+    void revokingTheLastTokenPrintsAWarning() throws IOException {
         run(new TokenCommand.Create(terminal), directory, "first");
         run(new TokenCommand.Create(terminal), directory, "second");
         run(new TokenCommand.Delete(terminal), directory, "first");
@@ -63,7 +63,7 @@ class TokenCommandTest {
     }
 
     @Test
-    void listingAndWithdrawingMakeNoDirectory() {
+    void listAndRevokeCreateNoDirectory() {
         Path missing = directory.resolve("missing");
         assertThrows(CommandException.class, () -> run(new TokenCommand.ListAll(terminal), missing));
         assertThrows(CommandException.class, () -> run(new TokenCommand.Delete(terminal), missing, "shop"));
@@ -71,7 +71,7 @@ class TokenCommandTest {
     }
 
     @Test
-    void aWrongNamespaceIsAMistakeOfTheUser() {
+    void invalidNamespaceIsAUsageError() {
         CommandException refusal = assertThrows(
                 CommandException.class,
                 () -> run(new TokenCommand.Create(terminal), directory, "shop", "--namespace=a b"));

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients follow changes over HTTP, by asking again and again or as events. */
+/** Tests following changes over HTTP, by polling and with server-sent events. */
 class ChangeFeedTest {
 
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
@@ -90,7 +90,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void waitsForTheNextChangeOfThePrefix() throws Exception {
+    void longPollWaitsForAChangeUnderThePrefix() throws Exception {
         put("before", "1");
         String cursor = changes("prefix=a").getString("cursor");
         CompletableFuture<HttpResponse<String>> waiting = ask("prefix=a&wait=1m&after=" + cursor);
@@ -158,7 +158,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void aCursorWithOneWrongLetterIsRefused() {
+    void cursorWithOneWrongCharacterIsRejected() {
         String cursor = changes("").getString("cursor");
         for (int i = 0; i < cursor.length(); i++) {
             String wrong = cursor.substring(0, i) + (cursor.charAt(i) == 'z' ? 'y' : 'z') + cursor.substring(i + 1);
@@ -167,7 +167,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void listTellsWhereItsChangesBegin() throws Exception {
+    void listReturnsACursorForLaterChanges() throws Exception {
         put("a1", "1");
         put("a2", "1");
         HttpResponse<String> list = CLIENT.send(
@@ -184,7 +184,7 @@ class ChangeFeedTest {
 
     /** An answer has 1 MiB of values, and of longer ones the length. */
     @Test
-    void valuesComeAsFarAsTheyFit() throws Exception {
+    void valuesAreIncludedUpToTheSizeLimit() throws Exception {
         String cursor = changes("").getString("cursor");
         put("a", "1");
         put("b", "x".repeat(600_000));
@@ -208,7 +208,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void listHasValuesInPagesThatFit() throws Exception {
+    void listWithValuesIsPagedBySize() throws Exception {
         for (int i = 0; i < 5; i++) {
             put("a" + i, String.valueOf(i).repeat(500_000));
         }
@@ -234,7 +234,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void answersWithoutAChangeWhenTheTimeIsOver() throws Exception {
+    void longPollReturnsEmptyOnTimeout() throws Exception {
         String cursor = changes("").getString("cursor");
         JsonObject answer = changes("wait=1&after=" + cursor);
         assertEquals(List.of(), keys(answer));
@@ -243,7 +243,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void cursorSurvivesARestartAndPagesGoOn() throws Exception {
+    void cursorAndPagingSurviveARestart() throws Exception {
         String cursor = changes("").getString("cursor");
         for (int i = 0; i < 5; i++) {
             put("key" + i, "1");
@@ -277,7 +277,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void cursorFromAfterACopyOfTheDirectoryIsRefusedByThatCopy(@TempDir Path older) throws Exception {
+    void directoryCopyRejectsALaterCursor(@TempDir Path older) throws Exception {
         put("base", "1");
         String shared = changes("").getString("cursor");
         server.close();
@@ -300,7 +300,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void eventsComeAndGoOnBehindTheLast() throws Exception {
+    void eventStreamResumesAfterTheLastEventId() throws Exception {
         HttpRequest events =
                 request("/api/v1/changes").header("Accept", "text/event-stream").build();
         String last;
@@ -333,7 +333,7 @@ class ChangeFeedTest {
 
     /** Load balancers and pools open connections before they need them. */
     @Test
-    void stopOfTheServerDoesNotWaitForWhoHasSaidNothing() throws Exception {
+    void shutdownDoesNotWaitForSilentConnections() throws Exception {
         try (Socket silent = new Socket(InetAddress.getLoopbackAddress(), server.httpPort())) {
             String unused = changes("").getString("cursor");
             long began = System.nanoTime();
@@ -345,7 +345,7 @@ class ChangeFeedTest {
     }
 
     @Test
-    void stopOfTheServerEndsTheWait() {
+    void shutdownEndsALongPoll() {
         String cursor = changes("").getString("cursor");
         CompletableFuture<HttpResponse<String>> waiting = ask("wait=1m&after=" + cursor);
         // The connection is there when the next answer has come.

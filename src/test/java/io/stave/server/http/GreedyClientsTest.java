@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Clients that ask for as much as they can and read nothing, on every route and method at the same time, with and
- * without a token. The server has the smallest heap that it needs, and goes on with what others ask for.
+ * Tests clients that request as much as possible and read nothing, on all routes and methods at once, with and without
+ * a token. The server has the minimum heap and must keep serving other clients.
  */
 class GreedyClientsTest {
 
@@ -178,13 +178,13 @@ class GreedyClientsTest {
     }
 
     @Test
-    void othersAreServedBesideThem(@TempDir Path directory) throws Exception {
+    void greedyClientsDoNotStarveOthers(@TempDir Path directory) throws Exception {
         serve(directory, FEW, requests(), MIB);
     }
 
     /** What comes in small parts takes many times as much memory as it has bytes, and so does a call. */
     @Test
-    void othersAreServedBesideManyWhoSendLittle(@TempDir Path directory) throws Exception {
+    void manySmallGreedyClientsDoNotStarveOthers(@TempDir Path directory) throws Exception {
         String known = "Authorization: Bearer " + TOKEN + "\r\n";
         serve(
                 directory,

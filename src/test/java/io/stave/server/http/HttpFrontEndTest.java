@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The routes and headers, as clients use them. Each test has keys of its own. */
+/** Tests the HTTP routes and headers as clients use them. Each test uses its own keys. */
 class HttpFrontEndTest {
 
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
@@ -110,7 +110,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void bytesComeBackAsTheyWerePut() {
+    void binaryValuesRoundTrip() {
         byte[] bytes = {0, -1, 13, 10, 0};
         HttpResponse<byte[]> put = send("PUT", "/kv/raw", BodyPublishers.ofByteArray(bytes), "Content-Type", "image/x");
         assertEquals(200, put.statusCode());
@@ -131,7 +131,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void whatUsersStoreDoesNotRunAsAPageOfTheServer() {
+    void storedHtmlIsSandboxed() {
         put("/kv/page", "<script>", "Content-Type", "text/html");
         HttpResponse<byte[]> got = get("/kv/page");
         assertEquals("sandbox", header(got, "Content-Security-Policy"));
@@ -150,7 +150,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void aHashIsJsonWithItsType() throws IOException {
+    void hashIsReturnedAsJsonWithItsContentType() throws IOException {
         try (RawClient client = new RawClient(server.redisPort())) {
             assertEquals(":2", client.call("HSET", "hash", "name", "lamp\n\"1\"", "", ""));
             HttpResponse<byte[]> got = get("/kv/hash");
@@ -220,7 +220,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void writesDependOnVersions() {
+    void conditionalWritesCheckTheVersion() {
         HttpResponse<byte[]> first = put("/kv/cas", "1", "If-None-Match", "*");
         assertEquals(200, first.statusCode());
         HttpResponse<byte[]> again = put("/kv/cas", "2", "If-None-Match", "*");
@@ -239,7 +239,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void readsDependOnVersions() {
+    void conditionalReadsCheckTheVersion() {
         String tag = tag(put("/kv/known", "1"));
         HttpResponse<byte[]> known = get("/kv/known", "If-None-Match", "\"7\", W/" + tag);
         assertEquals(304, known.statusCode());
@@ -250,7 +250,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void partsOfAValueAreSent() {
+    void rangeRequestsReturnPartialContent() {
         String tag = tag(put("/kv/part", "0123456789"));
         HttpResponse<byte[]> part = get("/kv/part", "Range", "bytes=2-4");
         assertEquals(206, part.statusCode());
@@ -288,7 +288,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void namespacesHaveKeysOfTheirOwn() {
+    void namespacesAreIsolated() {
         put("/kv/spaced?namespace=one", "1");
         put("/kv/spaced", "2", "Stave-Namespace", "two");
         assertEquals("1", text(get("/kv/spaced", "Stave-Namespace", "one")));
@@ -298,7 +298,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void aNamespaceMayAskForSoMuchAlone() {
+    void namespaceRateLimitIsEnforced() {
         HttpResponse<byte[]> last = get("/kv/a?namespace=busy");
         for (int i = 0; i < 2; i++) {
             last = get("/kv/a?namespace=busy");
@@ -308,7 +308,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void repeatedRequestsAreCarriedOutOnce() {
+    void idempotentRequestsExecuteOnce() {
         HttpResponse<byte[]> first = put("/kv/once", "1", "Idempotency-Key", "a", "If-None-Match", "*");
         HttpResponse<byte[]> again = put("/kv/once", "1", "Idempotency-Key", "a", "If-None-Match", "*");
         assertEquals(200, again.statusCode());
@@ -328,7 +328,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void batchesTakeEffectWholeOrNotAtAll() {
+    void batchesAreAtomic() {
         HttpResponse<byte[]> done = batch("{\"operations\": ["
                 + "{\"op\": \"put\", \"key\": \"batch/a\", \"value\": \"ä\", \"ttl\": \"1h\", \"if\": \"absent\"},"
                 + "{\"op\": \"put\", \"key64\": \"YmF0Y2gvYg\", \"value\": \"AAEC\", \"encoding\": \"base64\"},"
@@ -353,7 +353,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void operationsOfABatchMayStandForThemselves() {
+    void nonAtomicBatchAppliesOperationsIndependently() {
         String puts = "[{\"op\":\"put\",\"key\":\"each/a\",\"value\":\"1\"},{\"op\":\"delete\",\"key\":\"each/b\"},"
                 + "{\"op\":\"put\",\"key\":\"each/a\",\"value\":\"2\"}";
         String path = "/api/v1/batch?atomic=false";
@@ -372,7 +372,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void wrongBatchesAreExplained() {
+    void invalidBatchesGiveHelpfulErrors() {
         for (String wrong : List.of(
                 "",
                 "x",
@@ -411,7 +411,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void longValuesPassThroughInPieces() {
+    void largeValuesAreStreamedInChunks() {
         byte[] value = new byte[(20 << 20) + 12_345];
         new Random(1).nextBytes(value);
         HttpResponse<byte[]> put = send("PUT", "/kv/long", BodyPublishers.ofByteArray(value), "Content-Type", "a/b");
@@ -454,7 +454,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void onlyWhatIsAdmittedIsAskedFor() throws IOException {
+    void continueIsSentOnlyForAdmittedRequests() throws IOException {
         String put = "PUT /kv/asked%s HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nConnection: close\r\n"
                 + "Content-Length: 3\r\n\r\n%s";
         assertTrue(talk(put.formatted("", "one")).startsWith("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\n"));
@@ -463,7 +463,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void halfAValueIsNotStored() throws IOException {
+    void truncatedValueIsNotStored() throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.httpPort())) {
             OutputStream out = socket.getOutputStream();
             out.write("PUT /kv/half HTTP/1.1\r\nHost: localhost\r\nContent-Length: 10\r\n\r\n12345".getBytes(UTF_8));
@@ -472,7 +472,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void webPagesDoNotReachTheData() throws IOException {
+    void foreignWebPagesCannotAccessData() throws IOException {
         String get = "GET /kv/x HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n";
         for (String host : List.of("localhost", "LOCALHOST:80", "127.0.0.1:1", "127.1.2.3", "[::1]:7379")) {
             assertTrue(talk(get.formatted(host)).startsWith("HTTP/1.1 404"), host);
@@ -491,7 +491,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void otherRequestsAreRefusedWithWhatToDo() throws IOException {
+    void unsupportedRequestsGiveHelpfulErrors() throws IOException {
         assertRefused(404, "NOT_FOUND", get("/kvx/a"));
         HttpResponse<byte[]> post = send("POST", "/kv/a", BodyPublishers.ofString("x"));
         assertRefused(405, "METHOD_NOT_ALLOWED", post);
@@ -513,7 +513,7 @@ class HttpFrontEndTest {
     }
 
     @Test
-    void theServerTellsHowItIs() {
+    void healthAndMetricsEndpointsRespond() {
         assertEquals("live\n", text(get("/livez")));
         assertEquals("ready\n", text(get("/readyz")));
         assertTrue(text(get("/metrics")).contains("stave_server_requests_seconds_count{command=\"get\""));

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The description of the HTTP API says what the server does: no more, and no less. */
+/** Tests that the OpenAPI description matches the server exactly. */
 class OpenApiTest {
 
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
@@ -159,7 +159,7 @@ class OpenApiTest {
     }
 
     @Test
-    void everyPathAndMethodIsThere() throws IOException {
+    void everyPathAndMethodIsDocumented() throws IOException {
         Set<String> known = find("case \"(/[^\"]+)\"", Files.readString(SOURCES.resolve("HttpFrontEnd.java")));
         known.addAll(List.of("/kv/{key}", "/api/v1/keys", "/api/v1/keys/{key}", "/api/v1/openapi.json"));
         JsonObject paths = description.getJsonObject("paths");
@@ -178,7 +178,7 @@ class OpenApiTest {
     }
 
     @Test
-    void everyParameterIsThere() {
+    void everyParameterIsDocumented() {
         forEachOperation((path, method, operation) -> {
             if (method.equals("head")) {
                 return; // its answer does not say why, and it is served as GET is
@@ -200,7 +200,7 @@ class OpenApiTest {
     }
 
     @Test
-    void everyHeaderThatTheServerReadsIsThere() throws IOException {
+    void everyRequestHeaderIsDocumented() throws IOException {
         String sources = sources();
         Set<String> read = new TreeSet<>();
         for (String name : find("\\bheader\\(([A-Za-z_.]+)\\)", sources)) {
@@ -219,7 +219,7 @@ class OpenApiTest {
     }
 
     @Test
-    void everyErrorIsThere() throws IOException {
+    void everyErrorIsDocumented() throws IOException {
         Set<String> known = new TreeSet<>(Set.of("503 NOT_READY"));
         Matcher made = Pattern.compile("new HttpException\\(\\s*(\\d+),\\s*\"([A-Z_]+)\"")
                 .matcher(sources());
@@ -248,7 +248,7 @@ class OpenApiTest {
 
     /** Sends requests to each operation until all that is said of its answers was seen. */
     @Test
-    void answersAreAsDescribed() {
+    void responsesMatchTheSchema() {
         Vertx vertx = Vertx.vertx();
         try {
             // The validator does not know that a type may be any.

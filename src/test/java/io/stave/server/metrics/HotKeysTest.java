@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.server.metrics.HotKeys.HotKey;
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -17,14 +17,14 @@ class HotKeysTest {
     private static final int SECONDS = 10;
 
     private final HotKeys keys = new HotKeys();
-    private final HotKeys.Listener listener = keys.listener();
+    private final HotKeys.Sampler listener = keys.listener();
 
     private void ask(String key) {
-        listener.asked(Namespace.DEFAULT, Key.of(Namespace.DEFAULT, key.getBytes(UTF_8)));
+        listener.onRequest(Namespace.DEFAULT, NamespacedKey.of(Namespace.DEFAULT, key.getBytes(UTF_8)));
     }
 
     @Test
-    void theKeyThatIsAskedForMostStandsOutOfManyOthers() {
+    void hottestKeyIsFoundAmongManyOthers() {
         Random random = new Random(7);
         int requests = 200_000;
         for (int i = 0; i < requests; i++) {
@@ -38,7 +38,7 @@ class HotKeysTest {
     }
 
     @Test
-    void ofFewRequestsNoneIsMissed() {
+    void lowRequestRatesAreCountedExactly() {
         ask("a");
         ask("b");
         ask("b");

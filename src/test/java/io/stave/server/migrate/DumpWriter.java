@@ -4,7 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Writes dumps as Redis does: numbers are bytes, and texts are strings with their length before them. */
+/** Builds RDB files for tests. Numbers are written as single bytes, and strings with a length prefix. */
 final class DumpWriter {
 
     // The field a with the value 1, as Redis has packed it in different versions.

@@ -11,16 +11,16 @@ import io.stave.Durability;
 import io.stave.Options;
 import io.stave.Stave;
 import io.stave.cli.common.CommandException;
-import io.stave.server.migrate.NamespaceCopy.Manner;
-import io.stave.server.replica.feed.Position;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.migrate.NamespaceCopy.Tuning;
+import io.stave.server.replica.feed.FeedPosition;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import io.stave.server.service.Command.Put;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Value;
 import java.io.BufferedReader;
@@ -56,7 +56,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
-/** The copy of a namespace, one request after the other. */
+/** Tests copying a namespace, one request at a time. */
 class NamespaceCopyTest {
 
     private static final HttpClient CLIENT = HttpClient.newHttpClient();
@@ -65,7 +65,7 @@ class NamespaceCopyTest {
     private Path directory;
 
     private Server server;
-    private LocalStore store;
+    private StandaloneService store;
 
     @BeforeEach
     void start() {
@@ -74,7 +74,7 @@ class NamespaceCopyTest {
     }
 
     private void open() {
-        store = LocalStore.open(directory.resolve("copy/store"), Durability.OS, Map.of());
+        store = StandaloneService.open(directory.resolve("copy/store"), Durability.OS, Map.of());
     }
 
     @AfterEach
@@ -103,15 +103,15 @@ class NamespaceCopyTest {
     }
 
     private static SourceServer at(int port) throws IOException {
-        Address address = Address.of("http://127.0.0.1:" + port, "http", 0, "");
-        return new SourceServer(new ServerClient(address, null, Trust.with(null)));
+        ServerUrl address = ServerUrl.of("http://127.0.0.1:" + port, "http", 0, "");
+        return new SourceServer(new ServerClient(address, null, TrustedCertificates.with(null)));
     }
 
     private NamespaceCopy copy(int port, int limit) throws IOException {
-        return copy(port, new Manner(limit, 0));
+        return copy(port, new Tuning(limit, 0));
     }
 
-    private NamespaceCopy copy(int port, Manner manner) throws IOException {
+    private NamespaceCopy copy(int port, Tuning manner) throws IOException {
         NamespaceCopy copy = new NamespaceCopy(at(port), new SourceCheck(at(port)), store, Namespace.DEFAULT, manner);
         copy.resume();
         return copy;
@@ -157,7 +157,7 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void copyIsServedAsTheSourceWas() throws Exception {
+    void copyServesTheSameDataAsTheSource() throws Exception {
         List<String> keys = List.of("text", "%00%ff", "short?ttl=1h", "long?ttl=2h", "m1", "m2", "m3", "hash", "odd");
         for (boolean follows : new boolean[] {false, true}) { // from a list, and then from changes
             byte[] some = {(byte) (follows ? 1 : 0)};
@@ -188,7 +188,7 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void copyNeverHasAPartOfABatch() throws Exception {
+    void copyNeverContainsAPartialBatch() throws Exception {
         put("end", "");
         NamespaceCopy copy = copy(server.httpPort(), 2);
         complete(copy);
@@ -211,7 +211,7 @@ class NamespaceCopyTest {
 
     /** A list shows it too, which the changes would lag behind otherwise. */
     @Test
-    void copyHasWhatTheServerHasNotForcedYet() throws Exception {
+    void copyIncludesUnsyncedWrites() throws Exception {
         put("a", "1");
         NamespaceCopy copy = copy(server.httpPort(), 10);
         complete(copy);
@@ -223,7 +223,7 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void goesOnWhereItWas() throws Exception {
+    void copyResumesAfterARestart() throws Exception {
         for (int i = 0; i < 5; i++) {
             put("key" + i, "1");
         }
@@ -252,7 +252,7 @@ class NamespaceCopyTest {
 
     private NamespaceCopy recopy(int port) throws IOException {
         NamespaceCopy copy =
-                new NamespaceCopy(at(port), new SourceCheck(at(port)), store, Namespace.DEFAULT, new Manner(2, 0));
+                new NamespaceCopy(at(port), new SourceCheck(at(port)), store, Namespace.DEFAULT, new Tuning(2, 0));
         copy.recopy();
         return copy;
     }
@@ -285,12 +285,13 @@ class NamespaceCopyTest {
             SourceCheck check = new SourceCheck(source);
             check.remember(at(server.httpPort()).currentCursor(Namespace.of("second")));
             assertRefused(
-                    new NamespaceCopy(source, check, store, Namespace.DEFAULT, NamespaceCopy.USUAL), "not the server");
+                    new NamespaceCopy(source, check, store, Namespace.DEFAULT, NamespaceCopy.DEFAULT_TUNING),
+                    "not the server");
         }
     }
 
     @Test
-    void olderStateOfTheServerIsRefusedEvenAfterItHasCaughtUp() throws Exception {
+    void rolledBackSourceIsRejectedEvenAfterCatchingUp() throws Exception {
         put("base", "1");
         server.close();
         Path source = directory.resolve("source");
@@ -313,15 +314,15 @@ class NamespaceCopyTest {
     }
 
     private void storeCursor(String cursor) {
-        Put record = new Put(Key.ofServers("copied/default"), ("1 " + cursor).getBytes(UTF_8));
+        Put record = new Put(NamespacedKey.clusterRecord("copied/default"), ("1 " + cursor).getBytes(UTF_8));
         var unused = store.execute(Transaction.of(record), Consistency.QUORUM).join();
     }
 
     @Test
-    void cursorOfRelease03IsResumedAndOneFromBeforeARecoveryIsRecopied() throws Exception {
+    void release03CursorResumesButPreRecoveryCursorRecopies() throws Exception {
         put("a", "1");
         complete(copy(server.httpPort(), 10));
-        Position reached = Position.parse(at(server.httpPort()).currentCursor(Namespace.DEFAULT));
+        FeedPosition reached = FeedPosition.parse(at(server.httpPort()).currentCursor(Namespace.DEFAULT));
         storeCursor(reached.encode());
         put("b", "1");
         NamespaceCopy resumed = copy(server.httpPort(), 10);
@@ -329,24 +330,24 @@ class NamespaceCopyTest {
         assertEquals(1, resumed.copied());
 
         assertEquals(200, send(server, "DELETE", "/kv/a", new byte[0]).statusCode());
-        storeCursor(Position.of(reached.id(), Long.MAX_VALUE / 2).encode());
+        storeCursor(FeedPosition.of(reached.id(), Long.MAX_VALUE / 2).encode());
         assertRefused(copy(server.httpPort(), 10), "another history");
-        storeCursor(Position.of(reached.id() + 1, 1).encode()); // the nodes that a recovery left behind
+        storeCursor(FeedPosition.of(reached.id() + 1, 1).encode()); // the nodes that a recovery left behind
         assertRefused(copy(server.httpPort(), 10), "not the server");
-        storeCursor(Position.of(reached.id() - 1, 1).encode());
+        storeCursor(FeedPosition.of(reached.id() - 1, 1).encode());
         complete(copy(server.httpPort(), 10));
         assertEquals(Map.of("b", "1"), all());
     }
 
     @Test
-    void cursorThatIsOnlyTooOldIsRecopied() throws Exception {
+    void expiredCursorTriggersARecopy() throws Exception {
         put("a", "1");
         complete(copy(server.httpPort(), 10));
         String current = at(server.httpPort()).currentCursor(Namespace.DEFAULT);
         server.close();
         try (Stave source =
                 Stave.open(directory.resolve("source/store"), Options.defaults().keepChanges(Duration.ZERO))) {
-            source.delete(Key.of(Namespace.DEFAULT, new byte[] {'a'}).stored());
+            source.delete(NamespacedKey.of(Namespace.DEFAULT, new byte[] {'a'}).stored());
             source.merge();
         }
         server = TestServer.in(directory.resolve("source")).start();
@@ -358,10 +359,10 @@ class NamespaceCopyTest {
 
     @Test
     void responseOfALaggingNodeIsCopiedButNotComplete() throws Exception {
-        Queue<Said> answers = new ConcurrentLinkedQueue<>(List.of(
-                new Said(
+        Queue<CannedResponse> answers = new ConcurrentLinkedQueue<>(List.of(
+                new CannedResponse(
                         "changes", "{'changes':[{'key':'a','version':5,'value':'MQ=='}],'cursor':'c1','lag_millis':9}"),
-                new Said("after=c1", "{'changes':[],'cursor':'c2','lag_millis':0}")));
+                new CannedResponse("after=c1", "{'changes':[],'cursor':'c2','lag_millis':0}")));
         storeCursor(cursors("c0"));
         try (ServerSocket script = script(answers, new ArrayList<>())) {
             NamespaceCopy copy = copy(script.getLocalPort(), 10);
@@ -376,15 +377,15 @@ class NamespaceCopyTest {
 
     /** Replaces c0, c1 and so on with cursors. */
     private static String cursors(String text) {
-        return Pattern.compile("\\bc(\\d)\\b").matcher(text).replaceAll(found -> Position.of(
+        return Pattern.compile("\\bc(\\d)\\b").matcher(text).replaceAll(found -> FeedPosition.of(
                         1, Long.parseLong(found.group(1)))
                 .encode());
     }
 
     /** Answers in order, each for a path that has a part; an answer may end too early. */
-    private record Said(String path, int status, byte[] body, int sent) {
+    private record CannedResponse(String path, int status, byte[] body, int sent) {
 
-        Said(String path, String json) {
+        CannedResponse(String path, String json) {
             this(
                     cursors(path),
                     200,
@@ -394,13 +395,13 @@ class NamespaceCopyTest {
     }
 
     /** Stands for a server: gives each connection one answer, and closes it. */
-    private static ServerSocket script(Queue<Said> answers, List<String> ranges) throws IOException {
+    private static ServerSocket script(Queue<CannedResponse> answers, List<String> ranges) throws IOException {
         ServerSocket script = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
         Thread thread = new Thread(() -> {
             while (!answers.isEmpty()) {
                 try (Socket client = script.accept();
                         BufferedReader in = new BufferedReader(new InputStreamReader(client.getInputStream(), UTF_8))) {
-                    Said said = answers.remove();
+                    CannedResponse said = answers.remove();
                     int status = in.readLine().contains(said.path) ? said.status : 400;
                     for (String line = in.readLine(); !line.isEmpty(); line = in.readLine()) {
                         if (line.startsWith("Range: ")) {
@@ -425,23 +426,23 @@ class NamespaceCopyTest {
     @Test
     void waitsForTheBatchOfANewerValue() throws Exception {
         String b = "{'key':'b','version':5,'deleted':false,'value':'MQ==','encoding':'base64'}";
-        Queue<Said> answers = new ConcurrentLinkedQueue<>(List.of(
-                new Said(
+        Queue<CannedResponse> answers = new ConcurrentLinkedQueue<>(List.of(
+                new CannedResponse(
                         "changes",
                         "{'changes':[{'key':'a','version':4,'value_version':6,'deleted':false,"
                                 + "'value':'MQ==','encoding':'base64'}," + b + "],'cursor':'c1','more':false}"),
-                new Said("after=c1", "{'changes':[],'cursor':'c2','more':false}"),
-                new Said(
+                new CannedResponse("after=c1", "{'changes':[],'cursor':'c2','more':false}"),
+                new CannedResponse(
                         "after=c2",
                         "{'changes':[" + b.replace("'b','version':5", "'a','version':6")
                                 + "],'cursor':'c3','more':false}"),
-                new Said(
+                new CannedResponse(
                         "after=c3",
                         "{'changes':[{'key':'a','version':7,'deleted':false,'expires':"
                                 + "'2020-01-01T00:00:00Z'}],'cursor':'c4','more':false}")));
         complete(copy(server.httpPort(), 10));
         try (ServerSocket script = script(answers, new ArrayList<>())) {
-            NamespaceCopy copy = copy(script.getLocalPort(), new Manner(10, 60_000));
+            NamespaceCopy copy = copy(script.getLocalPort(), new Tuning(10, 60_000));
             for (int i = 0; i < 2; i++) {
                 copy.step(0);
                 assertEquals(Map.of(), all());
@@ -456,19 +457,19 @@ class NamespaceCopyTest {
     }
 
     @Test
-    void longValueGoesOnWhereTheConnectionWasLost() throws Exception {
+    void chunkedValueResumesAfterALostConnection() throws Exception {
         byte[] value = random(2_500_000);
         byte[] rest = Arrays.copyOfRange(value, 1_500_000, value.length);
-        Queue<Said> answers = new ConcurrentLinkedQueue<>(List.of(
-                new Said("/keys", "{'keys':[{'key':'a','version':4,'length':2500000}],'changes':'c0'}"),
-                new Said("/kv/", 206, value, 1_500_000),
-                new Said("/kv/", 206, rest, rest.length)));
+        Queue<CannedResponse> answers = new ConcurrentLinkedQueue<>(List.of(
+                new CannedResponse("/keys", "{'keys':[{'key':'a','version':4,'length':2500000}],'changes':'c0'}"),
+                new CannedResponse("/kv/", 206, value, 1_500_000),
+                new CannedResponse("/kv/", 206, rest, rest.length)));
         List<String> ranges = new ArrayList<>();
         try (ServerSocket script = script(answers, ranges)) {
             copy(script.getLocalPort(), 10).step(0);
         }
         assertEquals(List.of("Range: bytes=0-", "Range: bytes=1500000-"), ranges);
-        Value found = store.get(Key.of(Namespace.DEFAULT, new byte[] {'a'}), Consistency.ONE)
+        Value found = store.get(NamespacedKey.of(Namespace.DEFAULT, new byte[] {'a'}), Consistency.ONE)
                 .join();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (var download = store.open(found)) {

@@ -14,7 +14,7 @@ import io.stave.cli.terminal.Terminal;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import io.stave.server.service.Namespace;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import java.io.BufferedReader;
@@ -45,7 +45,7 @@ import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisException;
 import redis.clients.jedis.params.SetParams;
 
-/** {@code stave import} of what Redis holds. A Stave server stands for Redis where that is not needed itself. */
+/** Tests {@code stave import} from Redis. A Stave server stands in for Redis where the real one is not needed. */
 class RedisImportTest {
 
     @TempDir
@@ -99,7 +99,7 @@ class RedisImportTest {
     }
 
     @Test
-    void stringsComeFromARunningRedisWithTheirExpiry() throws IOException {
+    void stringsAreImportedWithTheirExpiry() throws IOException {
         try (Server old = start("old");
                 Server server = start("new");
                 Jedis from = client(old);
@@ -143,7 +143,7 @@ class RedisImportTest {
     }
 
     @Test
-    void hashesComeFromARunningRedisWithTheirExpiry() throws IOException {
+    void hashesAreImportedWithTheirExpiry() throws IOException {
         try (Server old = start("old");
                 Server server = start("new");
                 Jedis from = client(old);
@@ -168,7 +168,7 @@ class RedisImportTest {
     }
 
     @Test
-    void aDatabaseGoesToItsNamespace() throws IOException {
+    void databaseIsImportedIntoItsNamespace() throws IOException {
         try (Server old = start("old");
                 Server server = start("new");
                 Jedis from = client(old);
@@ -183,11 +183,11 @@ class RedisImportTest {
     }
 
     @Test
-    void aServerWithATokenAndTls() throws IOException {
+    void importSupportsTokensAndTls() throws IOException {
         Path certificate = resource("first.pem");
         Path key = resource("first.key");
         Files.createDirectories(directory.resolve("new"));
-        String token = new Access(directory.resolve("new")).create(new Grant("import", Right.WRITE, null));
+        String token = new AccessControl(directory.resolve("new")).create(new Grant("import", Right.WRITE, null));
         try (Server old = start("old");
                 Server server = start("new", certificate, key);
                 Jedis from = client(old)) {
@@ -220,7 +220,7 @@ class RedisImportTest {
     }
 
     @Test
-    void aDumpIsImportedAsFarAsItGoes() throws IOException {
+    void unsupportedDumpEntriesAreSkippedAndReported() throws IOException {
         byte[] everything = DumpWriter.everything();
         Path dump = Files.write(directory.resolve("dump.rdb"), everything);
         try (Server server = start("new");
@@ -246,7 +246,7 @@ class RedisImportTest {
     }
 
     @Test
-    void whatRedisItselfWrites() throws Exception {
+    void dataWrittenByRealRedisIsImported() throws Exception {
         Path program = Path.of("/usr/bin/redis-server");
         assumeTrue(Files.isExecutable(program), "skipped: there is no " + program + " on this machine");
         Redis redis = startRedis(program);
@@ -290,7 +290,7 @@ class RedisImportTest {
 
     /** Of a user who may do no more than read keys, and of one whose dump is followed by other writes. */
     @Test
-    void aUserWithTheFiveCommandsThatReadKeysIsEnough() throws Exception {
+    void aclUserWithFiveReadCommandsSuffices() throws Exception {
         Path program = Path.of("/usr/bin/redis-server");
         assumeTrue(Files.isExecutable(program), "skipped: there is no " + program + " on this machine");
         Redis redis = startRedis(program);
@@ -317,7 +317,7 @@ class RedisImportTest {
     }
 
     @Test
-    void aPartIsNeverTakenForTheWhole() throws IOException {
+    void partialSourceIsNotTreatedAsComplete() throws IOException {
         byte[] dump = new DumpWriter("REDIS0009").add(0, "early", "1").endWithChecksum();
         Path file = Files.write(directory.resolve("appendonly.aof"), dump);
         try (Server server = start("new")) {
@@ -356,7 +356,7 @@ class RedisImportTest {
     }
 
     @Test
-    void whatTheOthersOfARedisClusterHaveIsNotDeleted() throws IOException {
+    void keysFromOtherRedisClusterNodesAreNotDeleted() throws IOException {
         try (Server server = start("new");
                 ServerSocket part = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             CompletableFuture<Void> answers = CompletableFuture.runAsync(() -> answerAsPart(part));
@@ -368,7 +368,7 @@ class RedisImportTest {
 
     /** The server takes the writes of a batch one by one, and may refuse in the middle. */
     @Test
-    void anImportThatIsRefusedDoesNotSayThatNothingWasImported() throws IOException {
+    void rejectedImportDoesNotClaimNothingWasImported() throws IOException {
         DumpWriter dump = new DumpWriter("REDIS0009");
         for (int i = 0; i < 100; i++) {
             dump.add(0, "key-" + i, "v".repeat(100));
@@ -385,7 +385,7 @@ class RedisImportTest {
     }
 
     @Test
-    void aTokenIsReadWithoutTheEndOfItsLineAndIsInNoMessage() throws IOException {
+    void tokenIsTrimmedAndNeverPrinted() throws IOException {
         assertEquals("hidden", RedisImportCommand.secret("hidden\r\n"));
         assertNull(RedisImportCommand.secret("\n"));
         Path dump = Files.write(directory.resolve("dump.rdb"), new DumpWriter("REDIS0009").endWithChecksum());
@@ -396,11 +396,11 @@ class RedisImportTest {
     }
 
     @Test
-    void aWrongAddressIsNoFileWhoseNameWouldShowItsPassword() throws IOException {
+    void invalidUrlDoesNotLeakItsPassword() throws IOException {
         try (Server server = start("new")) {
             for (String address :
                     List.of("Redis://:hidden@host", "valkey://:hidden@host", "redis://:hidden@host:70000")) {
-                assertTrue(RedisImportCommand.isMeant("import", address), address);
+                assertTrue(RedisImportCommand.matches("import", address), address);
                 Run run = run(address, to(server));
                 assertTrue(run.code == 2 && !run.out.contains("hidden"), run.out);
             }
@@ -408,14 +408,14 @@ class RedisImportTest {
     }
 
     @Test
-    void whoNamesAFileOfRedisHearsWhatIsWrongWithIt() throws IOException {
+    void invalidRedisFileGivesASpecificError() throws IOException {
         Path dump = Files.writeString(directory.resolve("dump.rdb"), "REDIS0011");
         Path log = Files.writeString(directory.resolve("log"), "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n");
         Path typo = directory.resolve("dmup.rdb");
         for (String[] words :
                 new String[][] {{"import", typo.toString()}, {"import", "--to=http://host", "x"}, {"import", "" + log}
                 }) {
-            assertTrue(RedisImportCommand.isMeant(words), Arrays.toString(words));
+            assertTrue(RedisImportCommand.matches(words), Arrays.toString(words));
         }
         assertEquals(
                 "there is no file " + typo + "; did you mean dump.rdb?",
@@ -464,12 +464,12 @@ class RedisImportTest {
 
     /** An import speaks to two servers. */
     @Test
-    void theServerThatIsGoneIsNamed() throws IOException {
+    void unreachableServerIsNamedInTheError() throws IOException {
         int port;
         try (ServerSocket free = new ServerSocket(0)) {
             port = free.getLocalPort();
         }
-        Address address = new Address(false, null, null, "127.0.0.1", port, "");
+        ServerUrl address = new ServerUrl(false, null, null, "127.0.0.1", port, "");
         ServerClient server = new ServerClient(address, null, (SSLSocketFactory) SSLSocketFactory.getDefault());
         IOException failure = assertThrows(
                 IOException.class, () -> server.put(0, new byte[] {1}, null, null, 0, InputStream.nullInputStream()));
@@ -479,7 +479,7 @@ class RedisImportTest {
     }
 
     @Test
-    void theCommandForStoresStaysAsItIs() throws IOException {
+    void importIntoAStoreIsUnaffected() throws IOException {
         Path dump = Files.writeString(directory.resolve("dump.rdb"), "REDIS0011");
         Path table = Files.writeString(directory.resolve("table.csv"), "key,value");
         for (String[] redis : new String[][] {
@@ -489,7 +489,7 @@ class RedisImportTest {
             {"import", "redis://localhost", "--delete"},
             {"import", "redis:", "--help"}
         }) {
-            assertTrue(RedisImportCommand.isMeant(redis), Arrays.toString(redis));
+            assertTrue(RedisImportCommand.matches(redis), Arrays.toString(redis));
         }
         for (String[] store : new String[][] {
             {"import"},
@@ -500,7 +500,7 @@ class RedisImportTest {
             {"import", "--create", "new-store"},
             {"import", table.toString()}
         }) {
-            assertFalse(RedisImportCommand.isMeant(store), Arrays.toString(store));
+            assertFalse(RedisImportCommand.matches(store), Arrays.toString(store));
         }
     }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever clients ask for, a server with the least memory goes on, and answers the others. */
+/** Tests that a server with the minimum heap survives any request and keeps serving other clients. */
 class GreedyClientsTest {
 
     /** It ends at the first failure of this kind, so that none goes unnoticed. */
@@ -145,7 +145,7 @@ class GreedyClientsTest {
     }
 
     @Test
-    void noCommandTakesTheMemoryOfAll() throws Exception {
+    void noCommandExhaustsServerMemory() throws Exception {
         String names;
         try (RawClient client = new RawClient(redis)) {
             names = client.call("COMMAND", "LIST");

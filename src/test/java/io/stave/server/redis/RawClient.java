@@ -13,8 +13,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.StringJoiner;
 
 /**
- * Speaks the protocol of Redis with nothing in between. Replies are text: {@code +OK}, {@code -ERR …}, {@code :1},
- * {@code nil}, {@code [a, b]}, {@code {a=1}}, {@code >[message, a, b]}; strings are as they are.
+ * A minimal RESP client. Replies are rendered as text: {@code +OK}, {@code -ERR …}, {@code :1}, {@code nil}, {@code [a,
+ * b]}, {@code {a=1}}, {@code >[message, a, b]}. Bulk strings are returned unchanged.
  */
 public final class RawClient implements AutoCloseable {
 

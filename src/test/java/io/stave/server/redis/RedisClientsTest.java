@@ -22,7 +22,7 @@ import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.Response;
 import redis.clients.jedis.params.SetParams;
 
-/** The clients that most Java programs use, as they come. */
+/** Tests the common Java Redis clients, unmodified. */
 class RedisClientsTest {
 
     @TempDir

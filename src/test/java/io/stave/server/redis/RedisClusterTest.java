@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.server.cluster.Founding;
+import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.NetworkTest;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
@@ -32,7 +32,7 @@ class RedisClusterTest {
 
     @BeforeAll
     static void start() throws Exception {
-        String invitation = Founding.found(directory.resolve("0"), "127.0.0.1:" + NetworkTest.freePort());
+        String invitation = ClusterBootstrap.create(directory.resolve("0"), "127.0.0.1:" + NetworkTest.freePort());
         for (int i = 0; i < NODES; i++) {
             int node = i;
             SERVERS.add(TestServer.in(directory.resolve(String.valueOf(node)))

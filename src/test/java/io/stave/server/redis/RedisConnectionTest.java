@@ -6,27 +6,27 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.stave.Durability;
-import io.stave.server.metrics.Requests;
+import io.stave.server.metrics.RequestMetrics;
 import io.stave.server.redis.commands.RedisCommands;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.run.Server;
 import io.stave.server.run.Settings;
 import io.stave.server.run.TestServer;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
-import io.stave.server.util.Memory;
-import io.stave.server.util.Quotas;
-import io.stave.server.util.Shared;
+import io.stave.server.util.MemoryBudget;
+import io.stave.server.util.RateLimits;
+import io.stave.server.util.ServerContext;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -55,7 +55,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a connection may do, and when it ends. */
+/** Tests pipelining, memory use, authorization and termination of Redis connections. */
 class RedisConnectionTest {
 
     @TempDir
@@ -74,7 +74,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void readsSeeTheWritesBeforeThemInALongPipeline() throws IOException {
+    void readsSeePrecedingWritesInALongPipeline() throws IOException {
         int count = 20_000;
         ByteArrayOutputStream commands = new ByteArrayOutputStream();
         for (int i = 0; i < count; i++) {
@@ -95,7 +95,7 @@ class RedisConnectionTest {
 
     /** They are sent to the store together, and one of them does not fit. */
     @Test
-    void eachCommandOfAPipelineGetsItsOwnAnswer(@TempDir Path limited) throws IOException {
+    void eachPipelinedCommandGetsItsOwnReply(@TempDir Path limited) throws IOException {
         Namespace small = Namespace.of("small");
         Settings settings = TestServer.in(limited)
                 .maxConnections(1_000)
@@ -121,7 +121,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void aCommandThatHasToWaitIsOneRequest(@TempDir Path limited) throws IOException {
+    void deferredCommandCountsOnceTowardsTheRateLimit(@TempDir Path limited) throws IOException {
         Map<Namespace, Long> rates = Map.of(Namespace.of("busy"), 3L);
         try (Server busy = TestServer.in(limited).requestsPerSecond(rates).start();
                 RawClient client = new RawClient(busy.redisPort())) {
@@ -148,7 +148,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void repliesWaitForAClientThatReadsLate() throws IOException {
+    void repliesWaitForASlowReader() throws IOException {
         String value = "v".repeat(200_000);
         int count = 200;
         try (RawClient client = new RawClient(server.redisPort());
@@ -167,7 +167,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void whoSendsNothingMoreStillGetsHisReplies() throws IOException {
+    void halfClosedClientStillGetsItsReplies() throws IOException {
         try (RawClient client = new RawClient(server.redisPort())) {
             client.send(RawClient.command("SET", "last", "1"));
             client.endSending();
@@ -177,7 +177,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void whatWasSentIsDoneThoughTheClientHasLeft() throws IOException {
+    void sentCommandsExecuteAfterTheClientDisconnects() throws IOException {
         try (RawClient client = new RawClient(server.redisPort())) {
             client.send(RawClient.command("CLIENT", "REPLY", "OFF"));
             for (int i = 1; i <= 1_000; i++) {
@@ -194,7 +194,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void connectionEndsAfterQuitAndAfterWhatIsNoCommand() throws IOException {
+    void connectionClosesAfterQuitOrAProtocolError() throws IOException {
         try (RawClient client = new RawClient(server.redisPort())) {
             assertEquals("+OK", client.call("QUIT"));
             assertTrue(client.isClosed());
@@ -215,8 +215,8 @@ class RedisConnectionTest {
     }
 
     @Test
-    void tokensSayWhatAClientMayDo(@TempDir Path guarded) throws IOException {
-        Access access = new Access(guarded);
+    void tokensEnforceTheirRights(@TempDir Path guarded) throws IOException {
+        AccessControl access = new AccessControl(guarded);
         String reader = access.create(new Grant("reader", Right.READ, null));
         String shop = access.create(new Grant("shop", Right.WRITE, Namespace.of("shop")));
         String admin = access.create(new Grant("admin", Right.ADMIN, null));
@@ -258,7 +258,7 @@ class RedisConnectionTest {
             assertEquals("+OK", client.call("AUTH", "", reader));
             assertEquals("+OK", client.call("AUTH", "admin", admin));
             assertEquals("+OK", client.call("FLUSHALL"));
-            new Access(guarded).delete("admin");
+            new AccessControl(guarded).delete("admin");
             while (!client.call("PING").startsWith("-NOAUTH")) {
                 Thread.onSpinWait();
             }
@@ -266,30 +266,30 @@ class RedisConnectionTest {
     }
 
     /** A front end without a server around it, for which time can pass. */
-    private static final class Alone extends AbstractVerticle {
-        private final Shared shared;
+    private static final class BareFrontEnd extends AbstractVerticle {
+        private final ServerContext shared;
         private final MeterRegistry registry;
         private RedisFrontEnd frontEnd;
         private int port;
         private long minutes;
 
-        Alone(Shared shared, MeterRegistry registry) {
+        BareFrontEnd(ServerContext shared, MeterRegistry registry) {
             this.shared = shared;
             this.registry = registry;
         }
 
-        static Alone start(Vertx vertx, KeyValueService service, Access access, Memory memory) {
+        static BareFrontEnd start(Vertx vertx, KeyValueService service, AccessControl access, MemoryBudget memory) {
             MeterRegistry registry = new SimpleMeterRegistry();
-            Shared shared = new Shared(
+            ServerContext shared = new ServerContext(
                     service,
                     access,
-                    new Quotas(Map.of()),
+                    new RateLimits(Map.of()),
                     memory,
-                    new Requests(registry, Duration.ofMinutes(1)),
+                    new RequestMetrics(registry, Duration.ofMinutes(1)),
                     () -> "",
                     new AtomicBoolean(),
                     List::of);
-            Alone alone = new Alone(shared, registry);
+            BareFrontEnd alone = new BareFrontEnd(shared, registry);
             vertx.deployVerticle(alone)
                     .toCompletionStage()
                     .toCompletableFuture()
@@ -323,11 +323,10 @@ class RedisConnectionTest {
     }
 
     @Test
-    void whoSendsHalfACommandOrDoesNotReadIsGivenUpAfterAMinuteAndWhoIsSilentIsNot(@TempDir Path store)
-            throws IOException {
+    void stalledClientsTimeOutButIdleOnesDoNot(@TempDir Path store) throws IOException {
         Vertx vertx = Vertx.vertx();
-        try (LocalStore service = LocalStore.open(store.resolve("store"), Durability.OS, Map.of())) {
-            Alone alone = Alone.start(vertx, service, new Access(store), new Memory());
+        try (StandaloneService service = StandaloneService.open(store.resolve("store"), Durability.OS, Map.of())) {
+            BareFrontEnd alone = BareFrontEnd.start(vertx, service, new AccessControl(store), new MemoryBudget());
             try (RawClient silent = new RawClient(alone.port);
                     RawClient half = new RawClient(alone.port);
                     RawClient deaf = new RawClient(alone.port)) {
@@ -352,20 +351,20 @@ class RedisConnectionTest {
     }
 
     @Test
-    void aPipelineOfReadsNeedsTheMemoryOfAFew(@TempDir Path store) throws IOException {
+    void pipelinedReadsUseBoundedMemory(@TempDir Path store) throws IOException {
         String value = "v".repeat(200_000);
         int count = 100;
-        Memory memory = new Memory();
+        MemoryBudget memory = new MemoryBudget();
         Vertx vertx = Vertx.vertx();
-        try (LocalStore service = LocalStore.open(store.resolve("store"), Durability.OS, Map.of())) {
-            Alone alone = Alone.start(vertx, service, new Access(store), memory);
+        try (StandaloneService service = StandaloneService.open(store.resolve("store"), Durability.OS, Map.of())) {
+            BareFrontEnd alone = BareFrontEnd.start(vertx, service, new AccessControl(store), memory);
             try (RawClient client = new RawClient(alone.port);
                     RawClient silent = new RawClient(alone.port)) {
                 assertEquals("+OK", client.call("SET", "large", value));
-                while (memory.take(1 << 20)) {
+                while (memory.tryReserve(1 << 20)) {
                     continue;
                 }
-                memory.give(1 << 20);
+                memory.release(1 << 20);
                 ByteArrayOutputStream commands = new ByteArrayOutputStream();
                 for (int i = 0; i < count; i++) {
                     commands.writeBytes(RawClient.command("GET", "large"));
@@ -383,18 +382,18 @@ class RedisConnectionTest {
     }
 
     @Test
-    void aTransactionThatOnlyAsksForTheConnectionGivesBackItsMemory(@TempDir Path store) throws IOException {
-        Memory memory = new Memory();
+    void transactionOfConnectionCommandsReleasesItsMemory(@TempDir Path store) throws IOException {
+        MemoryBudget memory = new MemoryBudget();
         Vertx vertx = Vertx.vertx();
-        try (LocalStore service = LocalStore.open(store.resolve("store"), Durability.OS, Map.of())) {
-            Alone alone = Alone.start(vertx, service, new Access(store), memory);
+        try (StandaloneService service = StandaloneService.open(store.resolve("store"), Durability.OS, Map.of())) {
+            BareFrontEnd alone = BareFrontEnd.start(vertx, service, new AccessControl(store), memory);
             try (RawClient client = new RawClient(alone.port)) {
                 assertEquals("+OK", client.call("MULTI"));
-                while (memory.taken() == 0) {
+                while (memory.reserved() == 0) {
                     assertEquals("+QUEUED", client.call("PING"));
                 }
                 assertTrue(client.call("EXEC").startsWith("[+PONG, "));
-                while (memory.taken() > 0) {
+                while (memory.reserved() > 0) {
                     Thread.onSpinWait(); // the reply is there a moment before
                 }
             }
@@ -405,12 +404,12 @@ class RedisConnectionTest {
 
     /** In a cluster a read takes a while, and sees what was written meanwhile. */
     @Test
-    void writesDoNotPassTheReadsBeforeThem(@TempDir Path directory) throws Exception {
+    void writesDoNotOvertakePrecedingReads(@TempDir Path directory) throws Exception {
         CompletableFuture<Void> current = new CompletableFuture<>();
         Semaphore asked = new Semaphore(0);
         AtomicInteger writes = new AtomicInteger();
         Vertx vertx = Vertx.vertx();
-        try (LocalStore store = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
+        try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
             KeyValueService cluster = (KeyValueService) Proxy.newProxyInstance(
                     KeyValueService.class.getClassLoader(),
                     new Class<?>[] {KeyValueService.class},
@@ -418,12 +417,12 @@ class RedisConnectionTest {
                         if (method.getName().equals("get")) {
                             asked.release();
                             return current.thenCompose(
-                                    now -> store.get((Key) arguments[0], (Consistency) arguments[1]));
+                                    now -> store.get((NamespacedKey) arguments[0], (Consistency) arguments[1]));
                         }
                         writes.addAndGet(method.getName().equals("executeTogether") ? 1 : 0);
                         return method.invoke(store, arguments);
                     });
-            Alone alone = Alone.start(vertx, cluster, new Access(directory), new Memory());
+            BareFrontEnd alone = BareFrontEnd.start(vertx, cluster, new AccessControl(directory), new MemoryBudget());
             try (RawClient client = new RawClient(alone.port);
                     RawClient other = new RawClient(alone.port)) {
                 assertEquals("+OK", client.call("SET", "a", "1"));
@@ -447,13 +446,13 @@ class RedisConnectionTest {
 
     /** Else those that are left after thousands of long values have been asked for would hold up everybody. */
     @Test
-    void whatAClosedConnectionWantedToReadIsNotRead(@TempDir Path directory) throws Exception {
+    void pendingReadsOfAClosedConnectionAreDropped(@TempDir Path directory) throws Exception {
         CompletableFuture<Void> first = new CompletableFuture<>();
         Semaphore asked = new Semaphore(0);
         Semaphore written = new Semaphore(0);
         AtomicInteger reads = new AtomicInteger();
         Vertx vertx = Vertx.vertx();
-        try (LocalStore store = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
+        try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
             KeyValueService slow = (KeyValueService) Proxy.newProxyInstance(
                     KeyValueService.class.getClassLoader(),
                     new Class<?>[] {KeyValueService.class},
@@ -473,7 +472,7 @@ class RedisConnectionTest {
                         Object answer = method.invoke(store, arguments);
                         return first.thenCompose(now -> (CompletableFuture<?>) answer);
                     });
-            Alone alone = Alone.start(vertx, slow, new Access(directory), new Memory());
+            BareFrontEnd alone = BareFrontEnd.start(vertx, slow, new AccessControl(directory), new MemoryBudget());
             try (RawClient other = new RawClient(alone.port)) {
                 try (Socket client = new Socket("127.0.0.1", alone.port)) {
                     client.getOutputStream()
@@ -497,9 +496,9 @@ class RedisConnectionTest {
 
     /** As those of other nodes do. */
     @Test
-    void readsAreCountedThoughTheirValuesComeLater(@TempDir Path directory) throws IOException {
+    void readsReserveMemoryBeforeTheirValuesArrive(@TempDir Path directory) throws IOException {
         Vertx vertx = Vertx.vertx();
-        try (LocalStore store = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
+        try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
             KeyValueService slow = (KeyValueService) Proxy.newProxyInstance(
                     KeyValueService.class.getClassLoader(),
                     new Class<?>[] {KeyValueService.class},
@@ -509,7 +508,7 @@ class RedisConnectionTest {
                                 ? CompletableFuture.supplyAsync(((CompletableFuture<?>) answer)::join)
                                 : answer;
                     });
-            Alone alone = Alone.start(vertx, slow, new Access(directory), new Memory());
+            BareFrontEnd alone = BareFrontEnd.start(vertx, slow, new AccessControl(directory), new MemoryBudget());
             try (RawClient client = new RawClient(alone.port)) {
                 client.play("""
                         SET a 1 => +OK
@@ -527,7 +526,7 @@ class RedisConnectionTest {
 
     /** Any web page can cause them. */
     @Test
-    void theLogWarnsOfHttpRequestsOnceAMinute(@TempDir Path store) throws IOException {
+    void httpRequestsAreLoggedOncePerMinute(@TempDir Path store) throws IOException {
         AtomicInteger warnings = new AtomicInteger();
         Logger log = Logger.getLogger("io.stave");
         Handler handler = new Handler() {
@@ -546,8 +545,8 @@ class RedisConnectionTest {
         log.setLevel(Level.WARNING); // other tests may have had no use for it
         log.addHandler(handler);
         Vertx vertx = Vertx.vertx();
-        try (LocalStore service = LocalStore.open(store.resolve("store"), Durability.OS, Map.of())) {
-            Alone alone = Alone.start(vertx, service, new Access(store), new Memory());
+        try (StandaloneService service = StandaloneService.open(store.resolve("store"), Durability.OS, Map.of())) {
+            BareFrontEnd alone = BareFrontEnd.start(vertx, service, new AccessControl(store), new MemoryBudget());
             for (int i = 0; i < 3; i++) {
                 try (RawClient page = new RawClient(alone.port)) {
                     page.send(RawClient.ascii("GET / HTTP/1.1\r\n\r\n"));
@@ -577,18 +576,19 @@ class RedisConnectionTest {
     }
 
     @Test
-    void whatAFailureLeavesIsNotSentToOthers(@TempDir Path directory) throws IOException {
+    void partialReplyAfterAFailureDoesNotLeakToOtherClients(@TempDir Path directory) throws IOException {
         Map<String, Throwable> failures = new ConcurrentHashMap<>();
         Vertx vertx = Vertx.vertx();
-        try (LocalStore store = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
-            Alone alone = Alone.start(vertx, failing(store, failures), new Access(directory), new Memory());
+        try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
+            BareFrontEnd alone = BareFrontEnd.start(
+                    vertx, failing(store, failures), new AccessControl(directory), new MemoryBudget());
             try (RawClient client = new RawClient(alone.port);
                     RawClient other = new RawClient(alone.port)) {
                 assertEquals("+OK", client.call("SET", "long", "v".repeat(2_000_000)));
                 ServiceException removed = new ServiceException(Reason.UNAVAILABLE, "this node was removed");
                 failures.put("open", removed);
                 String refusal = client.call("GET", "long");
-                assertTrue(refusal.startsWith("-ERR a long value cannot be read now: this node was removed"), refusal);
+                assertTrue(refusal.startsWith("-ERR a large value cannot be read now: this node was removed"), refusal);
                 assertEquals("+PONG", other.call("PING"));
 
                 failures.put("executeTogether", removed);
@@ -610,7 +610,7 @@ class RedisConnectionTest {
     }
 
     @Test
-    void whoseReplyCannotBeWrittenIsNotKeptWaiting(@TempDir Path store) throws IOException {
+    void clientIsNotLeftWaitingIfItsReplyFails(@TempDir Path store) throws IOException {
         KeyValueService broken = (KeyValueService) Proxy.newProxyInstance(
                 KeyValueService.class.getClassLoader(),
                 new Class<?>[] {KeyValueService.class},
@@ -619,7 +619,7 @@ class RedisConnectionTest {
                         CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS)));
         Vertx vertx = Vertx.vertx();
         try {
-            Alone alone = Alone.start(vertx, broken, new Access(store), new Memory());
+            BareFrontEnd alone = BareFrontEnd.start(vertx, broken, new AccessControl(store), new MemoryBudget());
             for (String command : new String[] {"INCR", "GET"}) {
                 try (RawClient client = new RawClient(alone.port)) {
                     assertTrue(client.call(command, "a").startsWith("-ERR"));
@@ -634,10 +634,10 @@ class RedisConnectionTest {
 
     /** Who reads slowly gets the last value of a long reply too, though it was replaced meanwhile. */
     @Test
-    void allValuesOfAReplyAreHeldWhileItIsSent(@TempDir Path directory) throws Exception {
+    void allValuesOfAReplyArePinnedWhileItIsSent(@TempDir Path directory) throws Exception {
         Semaphore opened = new Semaphore(0);
         Vertx vertx = Vertx.vertx();
-        try (LocalStore store = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of())) {
+        try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of())) {
             KeyValueService service = (KeyValueService) Proxy.newProxyInstance(
                     KeyValueService.class.getClassLoader(),
                     new Class<?>[] {KeyValueService.class},
@@ -645,7 +645,7 @@ class RedisConnectionTest {
                         opened.release(method.getName().equals("open") ? 1 : 0);
                         return method.invoke(store, arguments);
                     });
-            Alone alone = Alone.start(vertx, service, new Access(directory), new Memory());
+            BareFrontEnd alone = BareFrontEnd.start(vertx, service, new AccessControl(directory), new MemoryBudget());
             try (RawClient client = new RawClient(alone.port)) {
                 assertEquals("+OK", client.call("SET", "long", "v".repeat(20_000_000)));
                 client.send(RawClient.command("MGET", "long", "long"));

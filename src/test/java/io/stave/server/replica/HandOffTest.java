@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.server.cluster.node.HandOffStore;
 import io.stave.server.cluster.node.HandOffStore.Item;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
@@ -20,8 +20,8 @@ import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.HandOff.Refusal;
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -48,13 +48,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which writes that come late are still applied, and what is kept of them until then. */
+/** Tests which hand-offs are still applied when they arrive late, and how they are stored until then. */
 class HandOffTest {
 
-    private static final Key KEY = Key.of(Namespace.DEFAULT, "k".getBytes(US_ASCII));
-    private static final Key OTHER = Key.of(Namespace.DEFAULT, "other".getBytes(US_ASCII));
-    private static final long START = HandOff.REMEMBERED_MILLIS;
-    private static final int ALL = TransactionForm.NOTES_CONDITIONS | TransactionForm.NOTES_TIMES;
+    private static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, "k".getBytes(US_ASCII));
+    private static final NamespacedKey OTHER = NamespacedKey.of(Namespace.DEFAULT, "other".getBytes(US_ASCII));
+    private static final long START = HandOff.DELETE_RETENTION_MILLIS;
+    private static final int ALL = TransactionCodec.NOTES_CONDITIONS | TransactionCodec.NOTES_TIMES;
 
     @TempDir
     private Path directory;
@@ -77,8 +77,8 @@ class HandOffTest {
 
     /** Has the log bring something so many milliseconds after the start. */
     private Attempt<Outcome> bring(long time, Transaction transaction) {
-        byte[] entry = TransactionForm.encode(transaction);
-        TransactionForm.stamp(entry, START + time, notes);
+        byte[] entry = TransactionCodec.encode(transaction);
+        TransactionCodec.stamp(entry, START + time, notes);
         Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
         versions.put(time, replica.applied());
@@ -118,7 +118,7 @@ class HandOffTest {
     }
 
     @Test
-    void theNewerWriteStays() {
+    void newerWriteWins() {
         at(10, put("log"));
         refused(Refusal.OLDER, at(50, handOff(9, put("late"))));
         assertTrue(at(51, handOff(20, put("late"))).done());
@@ -146,14 +146,14 @@ class HandOffTest {
         at(95, new Command.Copy(OTHER, KEY, true, false));
         refused(Refusal.OLDER, at(99, handOff(94, put("late"))));
         at(100, new Delete(KEY));
-        long day = HandOff.REMEMBERED_MILLIS;
+        long day = HandOff.DELETE_RETENTION_MILLIS;
         refused(Refusal.OLDER, at(day + 98, handOff(99, put("late"))));
         refused(Refusal.LATE, at(day + 101, handOff(101, put("late"))));
         assertTrue(at(day + 101, handOff(102, put("late"))).done());
     }
 
     @Test
-    void aWriteUnderAConditionStays() {
+    void conditionalWriteIsNotOverwritten() {
         at(10, put("lock", Value.NEVER, Condition.ABSENT));
         refused(Refusal.CONDITIONAL, at(30, handOff(19, put("late"))));
         assertTrue(at(31, handOff(20, put("late"))).done(), "the node knew of it");
@@ -169,21 +169,21 @@ class HandOffTest {
     }
 
     @Test
-    void aClockThatIsAheadKeepsNothingOut() {
+    void futureTimestampDoesNotBlockLaterWrites() {
         assertTrue(at(10, handOff(5_000, put("late"))).done());
         assertTrue(at(12, handOff(11, put("later"))).done());
         assertEquals("later", value());
     }
 
     @Test
-    void whatHasExpiredMeanwhileIsGone() {
+    void handOffThatExpiredMeanwhileIsAbsent() {
         at(10, put("log"));
         assertTrue(at(50, handOff(20, put("late", START + 30, Condition.NONE))).done());
         assertNull(value());
     }
 
     @Test
-    void theSameHandOffCountsOnce() {
+    void duplicateHandOffIsAppliedOnce() {
         Item item = Item.of("a:1:2", handOff(10, put("late")));
         assertTrue(at(20, item.transaction()).done());
         at(30, put("log"));
@@ -193,8 +193,8 @@ class HandOffTest {
 
     /** A delete costs nothing more as long as no node takes hand-offs. */
     @Test
-    void nothingIsNotedUnlessTheLeaderSaysSo() {
-        notes = TransactionForm.NOTES_CONDITIONS;
+    void nothingIsRecordedUnlessTheLeaderRequestsIt() {
+        notes = TransactionCodec.NOTES_CONDITIONS;
         at(1, put("log"));
         at(2, new Delete(KEY));
         at(3, new Delete(KEY));
@@ -203,11 +203,11 @@ class HandOffTest {
 
     /** What is noted about a key that has moved, about other keys, or of later requests is no part of a new shard. */
     @Test
-    void shardsThatWereMadeLateAreEqual() {
+    void childReplicasCreatedLateAreEqual() {
         int slot = Slots.of(KEY);
         Slots given = slot < Slots.COUNT / 2 ? new Slots(0, slot + 1) : new Slots(slot, Slots.COUNT);
-        Key stays = IntStream.range(0, 100)
-                .mapToObj(number -> Key.of(Namespace.DEFAULT, new byte[] {(byte) number}))
+        NamespacedKey stays = IntStream.range(0, 100)
+                .mapToObj(number -> NamespacedKey.of(Namespace.DEFAULT, new byte[] {(byte) number}))
                 .filter(key -> !given.has(key))
                 .findFirst()
                 .orElseThrow();
@@ -231,7 +231,7 @@ class HandOffTest {
 
     /** The time of the log stands still while a write waits, and the next entry has the same. */
     @Test
-    void aWriteGivesWayToWhatCameAtTheTimeOfTheLastEntryThatItsNodeKnew() {
+    void handOffLosesToAnUnseenWriteWithTheLastKnownTime() {
         at(10, put("known"));
         HandOff late = replica.handOff(put("late"), START + 10);
         HandOff other = replica.handOff(new Put(OTHER, new byte[1]), START + 10);
@@ -243,7 +243,7 @@ class HandOffTest {
 
     /** While nobody led, its node has counted on, and the log has not. */
     @Test
-    void aWriteWithAnUnsureTimeGivesWayToAllThatItsNodeDidNotKnowOf() {
+    void handOffWithUncertainTimeLosesToAllUnseenWrites() {
         at(10, put("known"));
         HandOff first = replica.handOff(put("first"), START + 30);
         HandOff unsure = new HandOff(put("unsure"), START + 40, first.since(), first.known(), false);
@@ -251,12 +251,12 @@ class HandOffTest {
         refused(Refusal.OLDER, at(51, first)); // another node brings it, which has a copy
         at(52, put("next"));
         refused(Refusal.OLDER, at(60, new HandOff(put("late"), START + 55, first.since(), first.known(), false)));
-        refused(Refusal.LATE, at(11 + HandOff.REMEMBERED_MILLIS, unsure));
+        refused(Refusal.LATE, at(11 + HandOff.DELETE_RETENTION_MILLIS, unsure));
     }
 
     /** Replicas of the first release apply the same entry, and have to come to the same end. */
     @Test
-    void aWriteWithoutAVersionIsJudgedByItsTimes() {
+    void unversionedHandOffIsResolvedByTimestamps() {
         at(10, put("lock", Value.NEVER, Condition.ABSENT));
         refused(Refusal.OLDER, at(20, new HandOff(put("late"), START + 10, START + 10, HandOff.NO_VERSION)));
         refused(Refusal.CONDITIONAL, at(21, new HandOff(put("late"), START + 15, START + 9, HandOff.NO_VERSION)));
@@ -266,19 +266,20 @@ class HandOffTest {
     }
 
     @Test
-    void aWriteWithoutAVersionGivesWayToALockOfTheLastMomentThatItsNodeKnew() {
+    void unversionedHandOffLosesToALockWithTheLastKnownTime() {
         at(10, put("known"));
-        HandOff late = replica.handOff(put("late"), START + 30).byTimesAlone();
+        HandOff late = replica.handOff(put("late"), START + 30).withoutVersion();
         at(10, put("lock", Value.NEVER, Condition.PRESENT));
         refused(Refusal.CONDITIONAL, at(40, late));
     }
 
     /** Each upgrade is a restart, after which a node is unsure of all that it has kept. */
     @Test
-    void aWriteWithoutAVersionKeepsItsTime() {
+    void unversionedHandOffKeepsItsTimestamp() {
         at(10, put("known"));
-        HandOff older = replica.handOff(put("older"), START + 20).byTimesAlone();
-        HandOff newer = replica.handOff(put("newer"), START + 30).byTimesAlone().at(START + 30, false);
+        HandOff older = replica.handOff(put("older"), START + 20).withoutVersion();
+        HandOff newer =
+                replica.handOff(put("newer"), START + 30).withoutVersion().at(START + 30, false);
         assertEquals(newer, newer.at(START + 30, true), "its form has no place for a doubt");
         assertTrue(at(40, newer).done());
         refused(Refusal.OLDER, at(41, older));
@@ -286,16 +287,16 @@ class HandOffTest {
 
     /** Another shard has it, whose log may say that it is earlier. */
     @Test
-    void aNodeKnowsNothingOfAKeyThatHasMoved() {
+    void handOffForAMovedKeyHasNoKnownState() {
         at(10, put("known"));
         at(11, new Command.Divide(7, Slots.ALL, List.of("a:1:2")));
         HandOff late = replica.handOff(put("late"), START + 12);
         assertEquals(0, late.known());
-        assertTrue(late.since() <= START - HandOff.REMEMBERED_MILLIS / 4, "not since it was divided");
+        assertTrue(late.since() <= START - HandOff.DELETE_RETENTION_MILLIS / 4, "not since it was divided");
     }
 
     @Test
-    void readsSeeWhatWillBeApplied() {
+    void readsSeeHandOffsThatWillBeApplied() {
         at(10, put("log"));
         for (long taken = 9; taken <= 11; taken += 2) {
             Transaction reads =
@@ -307,7 +308,7 @@ class HandOffTest {
     }
 
     @Test
-    void theStoreKeepsTheNewestOfAKeyAndWhatWasRefused() {
+    void storeKeepsTheNewestPerKeyAndRejectedHandOffs() {
         Item first = Item.of("a:1:2", handOff(10, put("first")));
         Item second = Item.of("a:1:2", handOff(20, put("second")));
         try (HandOffStore store = new HandOffStore(directory.resolve("kept"))) {
@@ -315,7 +316,7 @@ class HandOffTest {
             store.add(second);
             store.add(first);
             assertEquals(second.id(), store.get(KEY).id());
-            second = store.take("a:1:2", second.write());
+            second = store.accept("a:1:2", second.write());
             assertEquals(START + 21, store.get(KEY).write().taken(), "it came later, whatever the clock says");
             store.remove(first);
             assertEquals(1, store.waitingCount());
@@ -338,24 +339,24 @@ class HandOffTest {
     }
 
     @Test
-    void noMoreIsKeptThanMayWait() {
+    void storeEnforcesItsSizeLimit() {
         HandOff more = handOff(11, new Put(OTHER, new byte[600]));
         try (HandOffStore store = new HandOffStore(directory.resolve("kept"), 1_000)) {
-            Item first = store.take("a:1:2", handOff(10, put("x".repeat(600))));
-            ServiceException refusal = assertThrows(ServiceException.class, () -> store.take("a:1:2", more));
+            Item first = store.accept("a:1:2", handOff(10, put("x".repeat(600))));
+            ServiceException refusal = assertThrows(ServiceException.class, () -> store.accept("a:1:2", more));
             assertEquals(Reason.DISK_FULL, refusal.reason());
             assertNull(store.get(OTHER));
             store.remove(first);
-            assertEquals(more.taken(), store.take("a:1:2", more).write().taken());
+            assertEquals(more.taken(), store.accept("a:1:2", more).write().taken());
         }
     }
 
     @Test
-    void whatIsDamagedKeepsNothingElseBack() throws IOException {
+    void corruptHandOffDoesNotBlockOthers() throws IOException {
         Path kept = directory.resolve("kept");
         byte[] damaged = "damaged".getBytes(US_ASCII);
         try (HandOffStore store = new HandOffStore(kept)) {
-            assertTrue(store.isWhole(), "there is nothing");
+            assertTrue(store.isIntact(), "there is nothing");
             store.add(Item.of("a:1:2", handOff(10, new Put(KEY, damaged))));
             store.add(Item.of("a:1:2", handOff(10, new Put(OTHER, new byte[1]))));
         }
@@ -367,8 +368,8 @@ class HandOffTest {
         }
         try (HandOffStore store = new HandOffStore(kept)) {
             store.open();
-            assertTrue(store.isRead());
-            assertFalse(store.isWhole(), "another node may have a copy");
+            assertTrue(store.isLoaded());
+            assertFalse(store.isIntact(), "another node may have a copy");
             List<Item> left = store.waiting(null, 9);
             assertEquals(
                     List.of(OTHER),
@@ -377,7 +378,7 @@ class HandOffTest {
     }
 
     @Test
-    void ofACopyTheNodeThatHasTakenItHearsLater() {
+    void outcomeOfACopyIsKeptForItsOriginNode() {
         Item copy = Item.of("b:1:2", handOff(10, put("copy")));
         try (HandOffStore store = new HandOffStore(directory.resolve("kept"))) {
             store.add(copy);
@@ -396,10 +397,10 @@ class HandOffTest {
 
     /** A node without a majority cannot judge a condition: two clients would hold one lock. */
     @Test
-    void onlyWritesThatDependOnNothingCanWait() {
+    void onlyUnconditionalWritesCanBeHandedOff() {
         byte[] value = new byte[1];
-        assertTrue(HandOff.fits(Transaction.of(new Put(KEY, value))));
-        assertTrue(HandOff.fits(Transaction.of(new Delete(KEY))));
+        assertTrue(HandOff.isEligible(Transaction.of(new Put(KEY, value))));
+        assertTrue(HandOff.isEligible(Transaction.of(new Delete(KEY))));
         for (Command other : List.of(
                 put("lock", Value.NEVER, Condition.ABSENT),
                 put("lock", Value.NEVER, Condition.PRESENT),
@@ -411,13 +412,13 @@ class HandOffTest {
                 new Delete(KEY, Condition.NONE, true),
                 new Command.Add(KEY, 1),
                 new Put(KEY.lastWrite(), value))) {
-            assertFalse(HandOff.fits(Transaction.of(other)), other::toString);
+            assertFalse(HandOff.isEligible(Transaction.of(other)), other::toString);
         }
         List<Command> one = List.of(new Put(KEY, value));
         Requirement required = new Requirement(OTHER, Condition.ABSENT);
-        assertFalse(HandOff.fits(new Transaction(one, List.of(required), false, null)));
+        assertFalse(HandOff.isEligible(new Transaction(one, List.of(required), false, null)));
         Transaction.Idempotency once = new Transaction.Idempotency(Namespace.DEFAULT, value, new byte[32]);
-        assertFalse(HandOff.fits(new Transaction(one, List.of(), false, once)));
-        assertFalse(HandOff.fits(new Transaction(List.of(one.get(0), one.get(0)), List.of(), false, null)));
+        assertFalse(HandOff.isEligible(new Transaction(one, List.of(), false, once)));
+        assertFalse(HandOff.isEligible(new Transaction(List.of(one.get(0), one.get(0)), List.of(), false, null)));
     }
 }

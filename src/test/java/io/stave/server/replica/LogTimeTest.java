@@ -5,18 +5,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Get;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
+import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
-import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
@@ -28,25 +28,25 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keys of a replica expire between the same two entries of the log everywhere, and stay gone. */
+/** Tests that a key expires between the same two log entries on every replica, and stays expired. */
 class LogTimeTest {
 
-    private static final Key KEY = Key.of(Namespace.DEFAULT, new byte[] {1});
-    private static final Key OTHER = Key.of(Namespace.DEFAULT, new byte[] {2});
+    private static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, new byte[] {1});
+    private static final NamespacedKey OTHER = NamespacedKey.of(Namespace.DEFAULT, new byte[] {2});
 
     @TempDir
     private Path directory;
 
     private static Result apply(Replica replica, long time, Command command) {
-        byte[] entry = TransactionForm.encode(Transaction.of(command));
-        TransactionForm.stamp(entry, time);
+        byte[] entry = TransactionCodec.encode(Transaction.of(command));
+        TransactionCodec.stamp(entry, time);
         Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
         return answer.get().result();
     }
 
     @Test
-    void whatHasExpiredStaysSoThoughTheClockOfTheNextLeaderIsBehind() {
+    void keyStaysExpiredIfTheNextLeadersClockIsBehind() {
         try (Replica replica = new Replica(directory, unused -> new CompletableFuture<>(), Runnable::run)) {
             Result unused = apply(replica, 1_000, new Put(KEY, new byte[1], null, 2_000, Condition.NONE, false));
             assertNotNull(replica.get(KEY), "though the machine's clock is far beyond");
@@ -62,9 +62,9 @@ class LogTimeTest {
 
     /** Else it would take a key away that somebody has made to stay. */
     @Test
-    void aTimeOfDayIsFollowedAsLongAsTheKeyHasThatExpiry() {
-        Due due = new Due(KEY, 9_000, 5_000);
-        Times corrected = new Times(1_000, 1_000);
+    void wallClockIsTrackedWhileTheExpiryIsUnchanged() {
+        WallClockExpiry due = new WallClockExpiry(KEY, 9_000, 5_000);
+        ExpiryTimeBase corrected = new ExpiryTimeBase(1_000, 1_000);
         Value same = Value.of(new byte[1], null, 1, 5_000, 7);
         assertEquals(KEY, due.follow(same, 9, corrected).commands().get(0).key());
         Value stays = Value.of(new byte[1], null, 1, Value.NEVER, 8);
@@ -74,21 +74,22 @@ class LogTimeTest {
 
     /** There may be millions, for which there would be no memory at a time. */
     @Test
-    void keysFollowTheTimeOfDaySomeAtATime() {
+    void wallClockCorrectionsAreBatched() {
         List<Command> records = new ArrayList<>();
-        for (int i = 0; i < Due.TOGETHER + 5; i++) {
-            Key key = Key.of(Namespace.DEFAULT, Integer.toString(i).getBytes(US_ASCII));
+        for (int i = 0; i < WallClockExpiry.BATCH_SIZE + 5; i++) {
+            NamespacedKey key =
+                    NamespacedKey.of(Namespace.DEFAULT, Integer.toString(i).getBytes(US_ASCII));
             records.add(new Put(key.due(), new byte[2 * Long.BYTES]));
         }
         try (Replica replica = new Replica(directory, unused -> new CompletableFuture<>(), Runnable::run)) {
-            byte[] entry = TransactionForm.encode(new Transaction(records, List.of(), false, null));
-            TransactionForm.stamp(entry, 1_000);
+            byte[] entry = TransactionCodec.encode(new Transaction(records, List.of(), false, null));
+            TransactionCodec.stamp(entry, 1_000);
             Attempt<Outcome> unused = replica.apply(1, ByteBuffer.wrap(entry));
             replica.commit();
-            Due.Corrections first = replica.correct(1_000, Due.beginning());
-            assertEquals(Due.TOGETHER, first.changes().size());
+            WallClockExpiry.Corrections first = replica.correct(1_000, WallClockExpiry.beginning());
+            assertEquals(WallClockExpiry.BATCH_SIZE, first.changes().size());
             assertNotNull(first.last());
-            Due.Corrections rest = replica.correct(1_000, first.last());
+            WallClockExpiry.Corrections rest = replica.correct(1_000, first.last());
             assertEquals(5, rest.changes().size());
             assertNull(rest.last());
         }

@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.management.ThreadMXBean;
 import io.stave.Durability;
 import io.stave.Stave;
-import io.stave.server.replica.codec.TransactionForm;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.codec.TransactionCodec;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Append;
@@ -25,9 +25,9 @@ import io.stave.server.service.Hash.Field;
 import io.stave.server.service.HashCommand.AddToField;
 import io.stave.server.service.HashCommand.DeleteFields;
 import io.stave.server.service.HashCommand.SetFields;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
@@ -47,11 +47,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Repeated updates of one value cost their own size, and the value counts once towards the limits. */
+/**
+ * Tests that repeated updates of one value cost only their own size, and that the value counts once towards the limits.
+ */
 class PartialUpdatesTest {
 
-    private static final Key HASH = Key.of(Namespace.DEFAULT, bytes("hash"));
-    private static final Key STRING = Key.of(Namespace.DEFAULT, bytes("string"));
+    private static final NamespacedKey HASH = NamespacedKey.of(Namespace.DEFAULT, bytes("hash"));
+    private static final NamespacedKey STRING = NamespacedKey.of(Namespace.DEFAULT, bytes("string"));
     private static final int UPDATES = 2_000;
     private static final int VALUE_BYTES = 500_000;
 
@@ -84,8 +86,8 @@ class PartialUpdatesTest {
     }
 
     private Attempt<Outcome> apply(int flags, List<Command> commands) {
-        byte[] entry = TransactionForm.encode(transaction(commands));
-        TransactionForm.stamp(entry, 1, flags);
+        byte[] entry = TransactionCodec.encode(transaction(commands));
+        TransactionCodec.stamp(entry, 1, flags);
         Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
         return answer;
@@ -106,11 +108,12 @@ class PartialUpdatesTest {
     }
 
     @Test
-    void transactionAllocatesByTheChange() {
+    void transactionAllocatesInProportionToTheChange() {
         for (IntFunction<Command> loop : loops()) {
             List<Command> commands = IntStream.range(0, UPDATES).mapToObj(loop).toList();
             long before = allocated();
-            assertTrue(apply(TransactionForm.COUNTS_VALUES_ONCE, commands).get().applied());
+            assertTrue(
+                    apply(TransactionCodec.COUNTS_VALUES_ONCE, commands).get().applied());
             assertTrue(allocated() - before < 40L * VALUE_BYTES, commands.get(0).toString());
         }
         assertEquals(UPDATES + 1, Hash.of(replica.get(HASH)).size());
@@ -121,9 +124,9 @@ class PartialUpdatesTest {
     }
 
     @Test
-    void scriptHoldsEachValueOnceEvenIfItReadsBetweenUpdates() {
+    void scriptHoldsEachValueOnceDespiteInterleavedReads() {
         for (IntFunction<Command> loop : loops()) {
-            Draft draft = replica.draft(1);
+            TransactionDraft draft = replica.draft(1);
             long before = allocated();
             for (int i = 0; i < UPDATES; i++) {
                 assertTrue(draft.execute(List.of(loop.apply(i))).result().done());
@@ -148,11 +151,11 @@ class PartialUpdatesTest {
         for (int i = 0; i < 200; i++) {
             commands.addAll(List.of(new SetRange(STRING, VALUE_BYTES, bytes("a")), new Delete(STRING)));
         }
-        assertTrue(apply(TransactionForm.COUNTS_VALUES_ONCE, commands).failedWith(Reason.VALUE_TOO_LONG));
+        assertTrue(apply(TransactionCodec.COUNTS_VALUES_ONCE, commands).failedWith(Reason.VALUE_TOO_LONG));
     }
 
     @Test
-    void otherTransactionsOfABatchSeeRealVersionsAndRollBackCleanly() {
+    void otherTransactionsInABatchSeeRealVersionsAndRollBack() {
         try (LocalReplica single = new LocalReplica(
                 () -> Stave.open(directory.resolve("single")),
                 unused -> new CompletableFuture<>(),
@@ -174,12 +177,12 @@ class PartialUpdatesTest {
     }
 
     @Test
-    void serverWithAClustersDataNeverReusesAVersionAfterARestart() {
+    void serverWithClusterDataReusesNoVersionAfterRestart() {
         Path backup = directory.resolve("backup");
         replica.checkpoint(backup);
         long highest = 0;
         for (int updates : new int[] {50, 1}) {
-            try (LocalStore server = LocalStore.open(backup, Durability.OS, Map.of())) {
+            try (StandaloneService server = StandaloneService.open(backup, Durability.OS, Map.of())) {
                 List<Command> commands = Collections.nCopies(updates, new AddToField(HASH, bytes("sum"), 1));
                 server.execute(transaction(commands), Consistency.QUORUM).join();
                 long version = server.get(HASH, Consistency.QUORUM).join().version();

@@ -8,7 +8,7 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.server.replica.ReplicaChanges.Found;
 import io.stave.server.replica.ReplicaChanges.Wanted;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.replica.feed.KeyChange;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
@@ -16,10 +16,10 @@ import io.stave.server.service.Command.Copy;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
+import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
@@ -39,8 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Whoever follows the log of a cluster hears of all that happens to each key, in its order, whichever replica he asks:
- * they put other entries into one batch, merge at other times, are started again, and begin with the data of others.
+ * Tests that a change feed reader sees every change of each key in order, whichever replica it asks. The replicas batch
+ * entries differently, merge at different times, restart, and install each other's snapshots.
  */
 class ReplicaChangesTest {
 
@@ -53,13 +53,13 @@ class ReplicaChangesTest {
     private final List<byte[]> log = new ArrayList<>();
 
     /** For each version of the log the keys that are there, and the last change of each. */
-    private final List<Map<Key, KeyChange>> states = new ArrayList<>();
+    private final List<Map<NamespacedKey, KeyChange>> states = new ArrayList<>();
 
     private long time = 1_000_000_000_000L;
     private int directories;
 
-    private static Key key(int number) {
-        return Key.of(Namespace.DEFAULT, new byte[] {(byte) number});
+    private static NamespacedKey key(int number) {
+        return NamespacedKey.of(Namespace.DEFAULT, new byte[] {(byte) number});
     }
 
     private Path next() {
@@ -71,13 +71,13 @@ class ReplicaChangesTest {
     }
 
     private void append(Transaction transaction) {
-        byte[] entry = TransactionForm.encode(transaction.at(new Times(time, 0)));
-        TransactionForm.stamp(entry, time);
+        byte[] entry = TransactionCodec.encode(transaction.at(new ExpiryTimeBase(time, 0)));
+        TransactionCodec.stamp(entry, time);
         log.add(entry);
     }
 
     private Command random(Random random) {
-        Key key = key(random.nextInt(KEYS));
+        NamespacedKey key = key(random.nextInt(KEYS));
         long expiry = random.nextInt(3) == 0 ? Command.in(1 + random.nextInt(100_000)) : Value.NEVER;
         return switch (random.nextInt(5)) {
             case 0 -> new Delete(key);
@@ -96,8 +96,8 @@ class ReplicaChangesTest {
         }
     }
 
-    private static Map<Key, KeyChange> state(Replica replica) {
-        Map<Key, KeyChange> state = new HashMap<>();
+    private static Map<NamespacedKey, KeyChange> state(Replica replica) {
+        Map<NamespacedKey, KeyChange> state = new HashMap<>();
         for (int i = 0; i < KEYS; i++) {
             Value value = replica.get(key(i));
             if (value != null) {
@@ -115,7 +115,7 @@ class ReplicaChangesTest {
 
     /** As after a start, when a replica applies its log and readers come back. */
     @Test
-    void aBatchIsShownDuringWhichTheFirstReaderAsks() {
+    void batchInFlightWhenTheFirstReaderArrivesIsDelivered() {
         AtomicReference<Runnable> meanwhile = new AtomicReference<>(() -> {});
         Function<Options, Stave> watched = options -> {
             Stave store = Stave.open(next(), options);
@@ -140,7 +140,7 @@ class ReplicaChangesTest {
 
     /** The second delete finds nothing, and is noted for hand-offs, where the first one was. */
     @Test
-    void aDeleteThatWasRepeatedIsShownToWhoGoesFromTheDiskToMemory() {
+    void repeatedDeleteIsDeliveredAcrossTheDiskToMemorySwitch() {
         Random random = new Random(1);
         append(ReplicaChanges.mark());
         put(1, Value.NEVER);
@@ -148,7 +148,7 @@ class ReplicaChangesTest {
         put(2, Value.NEVER);
         put(3, Value.NEVER);
         append(Transaction.of(new Delete(key(1))));
-        TransactionForm.stamp(log.get(5), time, TransactionForm.NOTES_TIMES);
+        TransactionCodec.stamp(log.get(5), time, TransactionCodec.NOTES_TIMES);
         try (Replica fromDisk = open(next());
                 Replica fromMemory = open(next())) {
             catchUp(fromMemory, 1, random);
@@ -163,7 +163,7 @@ class ReplicaChangesTest {
 
     /** The data is copied some time after the division, with what the shard that stays has written since. */
     @Test
-    void aNewShardShowsItsChangesThoughItsDataHasLaterOnesOfTheOther() {
+    void childDeliversItsChangesDespiteLaterParentVersions() {
         Random random = new Random(1);
         Slots given = new Slots(0, Slots.of(key(1)) + 1);
         assertFalse(given.has(key(2)));
@@ -194,13 +194,13 @@ class ReplicaChangesTest {
         append(Transaction.of(new Put(key(key), new byte[1], null, expiry, Condition.NONE, false)));
     }
 
-    private static List<Key> keys(Found found) {
+    private static List<NamespacedKey> keys(Found found) {
         return found.changes().stream().map(KeyChange::key).toList();
     }
 
     /** Else the reader would keep the value that the key had before. */
     @Test
-    void aValueIsShownAsDeletedThatExpiresBetweenTwoPages() {
+    void valueExpiringBetweenPagesIsDeliveredAsDeleted() {
         Random random = new Random(1);
         try (Replica replica = open(next())) {
             append(ReplicaChanges.mark());
@@ -219,7 +219,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void whatComesWithASnapshotIsShownThoughNothingFollowsIt() {
+    void snapshotChangesAreDeliveredWithoutFurtherWrites() {
         Random random = new Random(1);
         Path own = next();
         Path other = next();
@@ -241,7 +241,7 @@ class ReplicaChangesTest {
 
     /** What a reader has made of the changes. */
     private final class Reader {
-        private final Map<Key, KeyChange> copy = new HashMap<>();
+        private final Map<NamespacedKey, KeyChange> copy = new HashMap<>();
         private long reached = -1;
         private long whole;
         private int lists;
@@ -276,8 +276,8 @@ class ReplicaChangesTest {
         }
 
         /** What he takes to be there, by the time of the log. */
-        private Map<Key, KeyChange> state() {
-            Map<Key, KeyChange> state = new HashMap<>();
+        private Map<NamespacedKey, KeyChange> state() {
+            Map<NamespacedKey, KeyChange> state = new HashMap<>();
             long now = ByteBuffer.wrap(log.get((int) reached - 1)).getLong(1);
             copy.forEach((key, change) -> {
                 if (!change.deleted() && (change.expiry() == Value.NEVER || change.expiry() > now)) {
@@ -289,7 +289,7 @@ class ReplicaChangesTest {
     }
 
     @Test
-    void readerMissesNothingWhicheverReplicaHeAsks() {
+    void readerMissesNothingWhenSwitchingReplicas() {
         int lists = 0;
         for (int seed = 0; seed < 4; seed++) {
             lists += follow(new Random(seed));

@@ -10,11 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.Durability;
 import io.stave.Stave;
 import io.stave.StoreListener;
-import io.stave.server.cluster.route.Question;
+import io.stave.server.cluster.route.ShardQuery;
 import io.stave.server.replica.codec.OutcomeCodec;
-import io.stave.server.replica.codec.TransactionForm;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.codec.TransactionCodec;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Attempt;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
 import io.stave.server.service.Command.AddChunk;
@@ -33,10 +34,9 @@ import io.stave.server.service.Condition;
 import io.stave.server.service.Hash.Field;
 import io.stave.server.service.HashCommand.DeleteFields;
 import io.stave.server.service.HashCommand.SetFields;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException;
@@ -66,16 +66,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What makes replicas end equal, without a network between them. */
+/** Tests that replicas applying the same log reach the same state, without a network. */
 class ReplicaTest {
 
-    private static final Key KEY = key(0);
+    private static final NamespacedKey KEY = key(0);
 
     @TempDir
     private Path directory;
 
-    private static Key key(int number) {
-        return Key.of(Namespace.DEFAULT, new byte[] {(byte) number});
+    private static NamespacedKey key(int number) {
+        return NamespacedKey.of(Namespace.DEFAULT, new byte[] {(byte) number});
     }
 
     private Replica open(String name) {
@@ -83,8 +83,8 @@ class ReplicaTest {
     }
 
     private static byte[] entry(long time, Transaction transaction) {
-        byte[] entry = TransactionForm.encode(transaction);
-        TransactionForm.stamp(entry, time);
+        byte[] entry = TransactionCodec.encode(transaction);
+        TransactionCodec.stamp(entry, time);
         return entry;
     }
 
@@ -95,7 +95,7 @@ class ReplicaTest {
     }
 
     @Test
-    void versionsGoOnBehindABackupWhateverWasWrittenSince() {
+    void restoredVersionsExceedThoseWrittenAfterTheBackup() {
         try (Replica replica = open("replica")) {
             apply(replica, 7, 1, new Put(KEY, new byte[1]));
             replica.checkpoint(directory.resolve("backup"));
@@ -104,7 +104,7 @@ class ReplicaTest {
         Path backup = directory.resolve("backup");
         long version = 1_000_000;
         for (int i = 0; i < 2; i++) {
-            try (LocalStore alone = LocalStore.open(backup, Durability.OS, Map.of())) {
+            try (StandaloneService alone = StandaloneService.open(backup, Durability.OS, Map.of())) {
                 for (int j = 0; j < 3; j++) {
                     long next = alone.execute(Transaction.of(new Put(KEY, new byte[1])), Consistency.QUORUM)
                             .join()
@@ -123,7 +123,7 @@ class ReplicaTest {
     private static Transaction random(Random random) {
         List<Command> commands = new ArrayList<>();
         for (int i = random.nextInt(4); i >= 0; i--) {
-            Key key = key(random.nextInt(5));
+            NamespacedKey key = key(random.nextInt(5));
             long expiry = random.nextInt(3) == 0 ? 1 + random.nextInt(3_000) : Value.NEVER;
             byte[] value = Integer.toString(random.nextInt(100)).getBytes(US_ASCII);
             Condition condition =
@@ -157,7 +157,7 @@ class ReplicaTest {
 
     /** One replica takes each entry by itself, the other as many as it likes, and is opened again now and then. */
     @Test
-    void replicasEndEqualHoweverTheirBatchesAreCut() {
+    void replicasConvergeRegardlessOfBatchBoundaries() {
         Random random = new Random(7);
         Replica one = open("one");
         Replica other = open("other");
@@ -165,7 +165,7 @@ class ReplicaTest {
             // The clock of a new leader may be behind.
             byte[] entry = entry(index + random.nextInt(20) - 10, random(random));
             if (random.nextBoolean()) {
-                TransactionForm.stamp(entry, index, TransactionForm.COUNTS_VALUES_ONCE);
+                TransactionCodec.stamp(entry, index, TransactionCodec.COUNTS_VALUES_ONCE);
             }
             Attempt<Outcome> answer = one.apply(index, ByteBuffer.wrap(entry));
             one.commit();
@@ -189,7 +189,7 @@ class ReplicaTest {
     }
 
     @Test
-    void versionsAreTheIndicesOfTheLog() {
+    void versionsAreLogIndexes() {
         try (Replica replica = open("one")) {
             assertEquals(
                     41,
@@ -219,7 +219,7 @@ class ReplicaTest {
 
     /** Where the log goes on without nodes that may have had more of it. */
     @Test
-    void versionsAreRaisedAboveAllThatWereGiven() {
+    void raisedVersionsExceedAllEarlierOnes() {
         long most = 1L << 40;
         try (Replica replica = open("one")) {
             assertEquals(41, put(replica, 41));
@@ -274,7 +274,7 @@ class ReplicaTest {
     }
 
     @Test
-    void quotasAreJudgedBeforeTheLogAndCountedBehindIt() {
+    void quotasAreCheckedBeforeAppendAndCountedOnApply() {
         for (int i = 0; i < 2; i++) {
             try (Replica replica = new Replica(
                     directory.resolve("one"),
@@ -283,13 +283,13 @@ class ReplicaTest {
                     StoreListener.NONE,
                     Map.of(Namespace.DEFAULT, 100L))) {
                 if (i == 0) {
-                    assertNull(replica.refusal(more(1)));
+                    assertNull(replica.checkQuota(more(1)));
                     apply(replica, 1, 1, new Put(KEY, new byte[60]));
                     apply(replica, 2, 1, new Put(KEY, new byte[80], null, 5, Condition.NONE, false));
                 }
-                assertEquals(Reason.QUOTA_EXCEEDED, replica.refusal(more(1)).reason());
-                assertNull(replica.refusal(Transaction.of(new Put(KEY, new byte[90]))));
-                assertNull(replica.refusal(Transaction.of(new Delete(KEY))));
+                assertEquals(Reason.QUOTA_EXCEEDED, replica.checkQuota(more(1)).reason());
+                assertNull(replica.checkQuota(Transaction.of(new Put(KEY, new byte[90]))));
+                assertNull(replica.checkQuota(Transaction.of(new Delete(KEY))));
             }
         }
     }
@@ -299,7 +299,7 @@ class ReplicaTest {
     }
 
     @Test
-    void longValuesAreJudgedAsTheyArrive() {
+    void chunksAreCheckedAgainstTheQuotaOnArrival() {
         long limit = 3L * Value.CHUNK_LENGTH;
         try (Replica replica = new Replica(
                 directory.resolve("one"),
@@ -307,17 +307,17 @@ class ReplicaTest {
                 Runnable::run,
                 StoreListener.NONE,
                 Map.of(Namespace.DEFAULT, limit))) {
-            assertNull(replica.refusal(chunk(1, 0)));
-            assertNull(replica.refusal(chunk(2, 0)));
-            assertNull(replica.refusal(chunk(2, 1)));
-            assertEquals(Reason.QUOTA_EXCEEDED, replica.refusal(chunk(1, 1)).reason());
-            assertNull(replica.refusal(Transaction.of(new Command.DropChunks(KEY, 2))));
-            assertNull(replica.refusal(chunk(1, 1)), "the other is given up");
+            assertNull(replica.checkQuota(chunk(1, 0)));
+            assertNull(replica.checkQuota(chunk(2, 0)));
+            assertNull(replica.checkQuota(chunk(2, 1)));
+            assertEquals(Reason.QUOTA_EXCEEDED, replica.checkQuota(chunk(1, 1)).reason());
+            assertNull(replica.checkQuota(Transaction.of(new Command.DropChunks(KEY, 2))));
+            assertNull(replica.checkQuota(chunk(1, 1)), "the other is given up");
             Chunks both = new Chunks(1, 2L * Value.CHUNK_LENGTH);
-            assertNull(replica.refusal(
+            assertNull(replica.checkQuota(
                     Transaction.of(new Put(KEY, new byte[0], both, null, Value.NEVER, Condition.NONE, false))));
-            assertNull(replica.refusal(chunk(3, 0)), "it has arrived");
-            assertNull(replica.refusal(chunk(3, 1)));
+            assertNull(replica.checkQuota(chunk(3, 0)), "it has arrived");
+            assertNull(replica.checkQuota(chunk(3, 1)));
         }
     }
 
@@ -335,7 +335,7 @@ class ReplicaTest {
     }
 
     @Test
-    void whatTheLogHasIsAppliedWhateverTheQuotas() {
+    void committedEntriesApplyRegardlessOfQuotas() {
         try (Replica replica = withQuota(100)) {
             apply(replica, 1, 1, new Put(KEY, new byte[90], null, 5, Condition.NONE, false));
             assertTrue(apply(replica, 2, 1, more(1).commands().get(0))
@@ -343,14 +343,14 @@ class ReplicaTest {
                     .result()
                     .done());
             apply(replica, 3, 9, new Get(KEY));
-            assertEquals(Reason.QUOTA_EXCEEDED, replica.refusal(more(2)).reason());
+            assertEquals(Reason.QUOTA_EXCEEDED, replica.checkQuota(more(2)).reason());
             replica.recount();
-            assertNull(replica.refusal(more(2)), "the first has expired");
+            assertNull(replica.checkQuota(more(2)), "the first has expired");
         }
     }
 
     @Test
-    void aShardThatWasDividedHasLessOfAQuota() {
+    void splitShardGetsASmallerShareOfTheQuota() {
         try (Replica replica = withQuota(100)) {
             Transaction put = Transaction.of(new Put(KEY, new byte[70]));
             int half = Slots.COUNT / 2;
@@ -361,12 +361,12 @@ class ReplicaTest {
                     new Divide(
                             2, Slots.of(KEY) < half ? new Slots(half, Slots.COUNT) : new Slots(0, half), List.of("a")));
             replica.recount();
-            assertEquals(Reason.QUOTA_EXCEEDED, replica.refusal(put).reason());
+            assertEquals(Reason.QUOTA_EXCEEDED, replica.checkQuota(put).reason());
         }
     }
 
     @Test
-    void aRefusalIsAnAnswerAndDamageIsNone() {
+    void rejectionIsAResultButCorruptionIsAnError() {
         try (Replica replica = open("one")) {
             Idempotency first = new Idempotency(Namespace.DEFAULT, new byte[1], new byte[32]);
             byte[] digest = new byte[32];
@@ -385,7 +385,7 @@ class ReplicaTest {
 
     /** The others can read it, and would go on with another value than this one. */
     @Test
-    void aReplicaStopsAtAValueThatItCannotRead() {
+    void replicaStopsAtAnUnreadableValue() {
         try (Replica replica = open("one")) {
             apply(replica, 1, 1, new Put(KEY, new byte[1]));
         }
@@ -399,7 +399,7 @@ class ReplicaTest {
 
     /** Replicas commit at other entries, and until then the clock of their store stands still. */
     @Test
-    void aLockThatHasExpiredIsFreeHoweverBatchesAreCut() {
+    void expiredLockIsFreeRegardlessOfBatchBoundaries() {
         for (boolean together : new boolean[] {false, true}) {
             try (Replica replica = open("together " + together)) {
                 Put lock = new Put(KEY, new byte[1], null, 5, Condition.NONE, false);
@@ -415,7 +415,7 @@ class ReplicaTest {
 
     /** Else a key would have a value that nobody can read, or lose the one that it has. */
     @Test
-    void piecesAreThereAsLongAsAKeyNamesThemOrMay() {
+    void chunksAreKeptWhileAKeyMayReferenceThem() {
         Put naming = new Put(KEY, new byte[0], new Chunks(5, 4), null, Value.NEVER, Condition.NONE, false);
         try (Replica replica = open("one")) {
             apply(replica, 1, 1, new AddChunk(KEY, 5, 0, new byte[4]));
@@ -437,7 +437,7 @@ class ReplicaTest {
 
     /** If the store could not take it, no replica would ever come past it. */
     @Test
-    void whatDoesNotFitIntoABatchIsRefused() {
+    void transactionLargerThanABatchIsRejected() {
         try (Replica replica = open("one")) {
             String type = "t".repeat(255);
             apply(replica, 1, 1, new Put(KEY, new byte[1], type, Value.NEVER, Condition.NONE, false));
@@ -454,17 +454,17 @@ class ReplicaTest {
     }
 
     @Test
-    void deletesOfTheLongestKeysFitIntoEntriesOfTheLog() {
+    void deletesOfMaximumLengthKeysFitInLogEntries() {
         List<Integer> entries = new ArrayList<>();
-        Log log = deletes -> {
-            entries.add(TransactionForm.encode(deletes).length);
+        TransactionLog log = deletes -> {
+            entries.add(TransactionCodec.encode(deletes).length);
             return CompletableFuture.completedFuture(new Outcome(true, -1, List.of()));
         };
         try (Replica replica = new Replica(directory.resolve("one"), log, Runnable::run)) {
             for (int i = 1; i <= 100; i++) {
-                byte[] key = new byte[Key.MAX_LENGTH];
+                byte[] key = new byte[NamespacedKey.MAX_LENGTH];
                 key[0] = (byte) i;
-                apply(replica, i, 1, new Put(Key.of(Namespace.DEFAULT, key), new byte[0]));
+                apply(replica, i, 1, new Put(NamespacedKey.of(Namespace.DEFAULT, key), new byte[0]));
             }
             long unused = replica.clear(Slots.ALL, Namespace.DEFAULT);
         }
@@ -473,19 +473,19 @@ class ReplicaTest {
 
     /** If workers waited for each other, all of them could. */
     @Test
-    void aWorkerReadsAPieceByItself() {
+    void workerReadsAChunkWithoutAnotherWorker() {
         Executor busy = task -> {
             throw new AssertionError("all workers wait");
         };
         try (Replica replica = new Replica(directory.resolve("one"), unused -> new CompletableFuture<>(), busy)) {
             apply(replica, 1, 1, new AddChunk(KEY, 5, 0, new byte[] {1, 2, 3, 4}));
             Value value = Value.of(new Chunks(5, 4), null, 1, Value.NEVER, 1);
-            assertArrayEquals(new byte[] {2, 3}, new Question.Piece(value, 1, 2).ask(replica));
+            assertArrayEquals(new byte[] {2, 3}, new ShardQuery.ReadChunk(value, 1, 2).execute(replica));
         }
     }
 
     @Test
-    void answersPassBetweenNodes() throws IOException {
+    void responseEncodingRoundTrips() throws IOException {
         try (Replica replica = open("one")) {
             apply(replica, 1, 1, new Put(KEY, "v".getBytes(US_ASCII), "text/plain", 99, Condition.NONE, false));
             Attempt<Outcome> answer = apply(replica, 2, 1, new Delete(KEY, Condition.NONE, true));
@@ -512,8 +512,8 @@ class ReplicaTest {
 
     /** Or a write would be lost that was acknowledged here, and a read would show what was there before. */
     @Test
-    void keysThatHaveMovedAreLeftToTheNextShardWhichGetsThemAll() {
-        Key stays = IntStream.range(1, 100)
+    void splitHandsAllMovedKeysToTheChild() {
+        NamespacedKey stays = IntStream.range(1, 100)
                 .mapToObj(ReplicaTest::key)
                 .filter(key -> Slots.of(key) > Slots.of(KEY))
                 .findFirst()
@@ -546,27 +546,27 @@ class ReplicaTest {
             ReplicaState.inherit(child, replica.offspring().get(0));
             assertEquals(Status.DONE, status(replica, 6, divide), "whoever asks again goes on");
             assertEquals(Status.NOT_DONE, status(replica, 7, new Divide(3, Slots.ALL, List.of("a"))));
-            apply(replica, 8, 1, new Delete(Offspring.key(2)));
+            apply(replica, 8, 1, new Delete(ChildShard.key(2)));
             replica.deleteForeign(() -> {});
-            assertEquals(4, replica.piece(chunk(6), 0, 4).length, "it is being uploaded");
-            assertThrows(ServiceException.class, () -> replica.piece(chunk(5), 0, 4));
+            assertEquals(4, replica.readChunk(chunk(6), 0, 4).length, "it is being uploaded");
+            assertThrows(ServiceException.class, () -> replica.readChunk(chunk(5), 0, 4));
         }
         try (Replica next = open("child")) {
             assertEquals(1, next.get(KEY).length());
-            assertEquals(4, next.piece(chunk(5), 0, 4).length);
+            assertEquals(4, next.readChunk(chunk(5), 0, 4).length);
         }
     }
 
     @Test
-    void longKeysThatHaveMovedAreDeletedFewAtATime() {
+    void longMovedKeysAreDeletedInSmallBatches() {
         try (Replica replica = open("one")) {
             for (int i = 1; i <= 100; i++) {
-                byte[] key = new byte[Key.MAX_LENGTH];
+                byte[] key = new byte[NamespacedKey.MAX_LENGTH];
                 key[0] = (byte) i;
-                apply(replica, i, 1, new Put(Key.of(Namespace.DEFAULT, key), new byte[0]));
+                apply(replica, i, 1, new Put(NamespacedKey.of(Namespace.DEFAULT, key), new byte[0]));
             }
             apply(replica, 101, 1, new Divide(2, new Slots(0, Slots.COUNT - 1), List.of("a")));
-            apply(replica, 102, 1, new Delete(Offspring.key(2)));
+            apply(replica, 102, 1, new Delete(ChildShard.key(2)));
             AtomicInteger batches = new AtomicInteger();
             replica.deleteForeign(batches::incrementAndGet);
             assertEquals(3, batches.get(), "of 3 MiB each");

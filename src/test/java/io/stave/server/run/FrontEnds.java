@@ -2,14 +2,14 @@ package io.stave.server.run;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.stave.server.http.HttpFrontEnd;
-import io.stave.server.metrics.Requests;
+import io.stave.server.metrics.RequestMetrics;
 import io.stave.server.redis.RedisFrontEnd;
 import io.stave.server.redis.commands.RedisCommands;
 import io.stave.server.service.KeyValueService;
-import io.stave.server.util.Access;
-import io.stave.server.util.Memory;
-import io.stave.server.util.Quotas;
-import io.stave.server.util.Shared;
+import io.stave.server.util.AccessControl;
+import io.stave.server.util.MemoryBudget;
+import io.stave.server.util.RateLimits;
+import io.stave.server.util.ServerContext;
 import io.vertx.core.AbstractVerticle;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -32,23 +32,23 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Both protocols in front of any service, without a server, and clients for them. */
+/** The HTTP and Redis front ends on top of any service, without a full server, plus clients for them. */
 public final class FrontEnds implements AutoCloseable {
 
     private final Vertx vertx = Vertx.vertx();
     private final HttpClient client = HttpClient.newHttpClient();
-    private final Memory memory = new Memory();
+    private final MemoryBudget memory = new MemoryBudget();
     private final AtomicInteger connections = new AtomicInteger();
     private int httpPort;
     private int redisPort;
 
-    public FrontEnds(KeyValueService service, Access access) {
-        Shared shared = new Shared(
+    public FrontEnds(KeyValueService service, AccessControl access) {
+        ServerContext shared = new ServerContext(
                 service,
                 access,
-                new Quotas(Map.of()),
+                new RateLimits(Map.of()),
                 memory,
-                new Requests(new SimpleMeterRegistry(), Duration.ofMinutes(1)),
+                new RequestMetrics(new SimpleMeterRegistry(), Duration.ofMinutes(1)),
                 () -> "",
                 new AtomicBoolean(),
                 List::of);
@@ -86,7 +86,7 @@ public final class FrontEnds implements AutoCloseable {
     }
 
     /** What connections may hold. */
-    public Memory memory() {
+    public MemoryBudget memory() {
         return memory;
     }
 

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.stave.Durability;
-import io.stave.server.backup.Schedule;
-import io.stave.server.cluster.Founding;
+import io.stave.server.backup.BackupScheduler;
+import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.NetworkTest;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is in {@code src/main/package/monitoring}, beside the figures of a node with TLS and backups. */
+/** Checks the files in {@code src/main/package/monitoring} against the metrics of a node with TLS and backups. */
 @Timeout(300)
 class MonitoringTest {
 
@@ -49,16 +49,16 @@ class MonitoringTest {
     private static final int MINUTES_BETWEEN = 5;
     private static final int SAMPLES = HOURS * 60 / MINUTES_BETWEEN;
 
-    private static final Pattern FIGURE = Pattern.compile("(?m)^(stave_\\w+)(\\{(.*)})? (\\S+)$");
+    private static final Pattern METRIC_LINE = Pattern.compile("(?m)^(stave_\\w+)(\\{(.*)})? (\\S+)$");
 
     /** There are thousands of figures of requests, and those of one command do. */
     private static final Pattern OTHER_COMMAND = Pattern.compile("command=\"(?!get\")");
 
     private static final Pattern NAME = Pattern.compile("\\bstave_\\w+");
-    private static final Pattern ALARM = Pattern.compile("(?m)^ +- alert: (\\w+)");
+    private static final Pattern ALERT = Pattern.compile("(?m)^ +- alert: (\\w+)");
 
     /** What is different when there is trouble, as Prometheus's own tests write it: {@code first+growth}. */
-    private static final Map<String, Map<String, String>> TROUBLES = Map.ofEntries(
+    private static final Map<String, Map<String, String>> FAULTS = Map.ofEntries(
             Map.entry("StaveDown", Map.of("up", "0")),
             Map.entry("StaveNotReady", Map.of("stave_ready", "0")),
             Map.entry("StaveDiskLow", Map.of("stave_disk_spare_bytes", "1000", "stave_space_disk_bytes", "9001")),
@@ -86,7 +86,7 @@ class MonitoringTest {
     private static Path directory;
 
     /** The figures, as the server gives them: a name with labels, and a value. */
-    private static final Map<String, String> FIGURES = new TreeMap<>();
+    private static final Map<String, String> METRICS = new TreeMap<>();
 
     private static String alarms;
     private static List<String> queries;
@@ -101,13 +101,13 @@ class MonitoringTest {
             }
         }
         Path data = directory.resolve("data");
-        String unused = Founding.found(data, "127.0.0.1:" + NetworkTest.freePort());
+        String unused = ClusterBootstrap.create(data, "127.0.0.1:" + NetworkTest.freePort());
         try (Server server = TestServer.in(data)
                 .durability(Durability.SYNC)
                 .tls(directory.resolve("first.pem"), directory.resolve("first.key"))
                 .start()) {
             Path backups = directory.resolve("backups");
-            server.startBackups(new Schedule.Plan(backups.toString(), Duration.ofHours(1), Duration.ofDays(1)));
+            server.startBackups(new BackupScheduler.Plan(backups.toString(), Duration.ofHours(1), Duration.ofDays(1)));
             HttpClient client = HttpClient.newBuilder()
                     .sslContext(TlsTest.trusting(TlsTest.read("first.pem")))
                     .build();
@@ -117,16 +117,16 @@ class MonitoringTest {
                     .build();
             assertEquals(200, client.send(put, BodyHandlers.ofString()).statusCode());
             HttpRequest get = HttpRequest.newBuilder(base.resolve("/metrics")).build();
-            while (!FIGURES.containsKey("stave_backup_age_seconds")
-                    || FIGURES.get("stave_backup_age_seconds").matches("NaN|.Inf")) {
-                Matcher figure =
-                        FIGURE.matcher(client.send(get, BodyHandlers.ofString()).body());
+            while (!METRICS.containsKey("stave_backup_age_seconds")
+                    || METRICS.get("stave_backup_age_seconds").matches("NaN|.Inf")) {
+                Matcher figure = METRIC_LINE.matcher(
+                        client.send(get, BodyHandlers.ofString()).body());
                 while (figure.find()) {
                     if (OTHER_COMMAND.matcher(figure.group()).find()) {
                         continue;
                     }
                     String labels = figure.group(3) == null ? "" : figure.group(3);
-                    FIGURES.put(figure.group(1) + (labels.isEmpty() ? "" : "{" + labels + "}"), figure.group(4));
+                    METRICS.put(figure.group(1) + (labels.isEmpty() ? "" : "{" + labels + "}"), figure.group(4));
                 }
             }
         }
@@ -143,8 +143,8 @@ class MonitoringTest {
     }
 
     @Test
-    void everyFigureThatIsAskedForIsThere() {
-        Set<String> names = FIGURES.keySet().stream()
+    void everyQueriedMetricExists() {
+        Set<String> names = METRICS.keySet().stream()
                 .map(series -> series.replaceFirst("\\{.*", ""))
                 .collect(Collectors.toCollection(TreeSet::new));
         Set<String> asked = new TreeSet<>();
@@ -158,16 +158,16 @@ class MonitoringTest {
     }
 
     @Test
-    void everyTroubleRaisesItsAlarmAndNoOther() throws Exception {
+    void eachFaultFiresOnlyItsOwnAlert() throws Exception {
         Set<String> all = new TreeSet<>();
-        Matcher alarm = ALARM.matcher(alarms);
+        Matcher alarm = ALERT.matcher(alarms);
         while (alarm.find()) {
             all.add(alarm.group(1));
         }
-        assertEquals(all, new TreeSet<>(TROUBLES.keySet()));
+        assertEquals(all, new TreeSet<>(FAULTS.keySet()));
 
         StringBuilder tests = new StringBuilder(test("none", Map.of(), List.of()));
-        TROUBLES.forEach((which, trouble) -> tests.append(test(which, trouble, List.of())));
+        FAULTS.forEach((which, trouble) -> tests.append(test(which, trouble, List.of())));
         for (String never : List.of("NaN", "Inf")) {
             tests.append(test("StaveBackupLate", Map.of("stave_backup_age_seconds", never), List.of()));
         }
@@ -183,7 +183,7 @@ class MonitoringTest {
     }
 
     @Test
-    void prometheusTakesTheSettings() throws Exception {
+    void prometheusAcceptsTheConfiguration() throws Exception {
         for (String file : List.of("prometheus.yml", "alarms.yml")) {
             Files.copy(MONITORING.resolve(file), directory.resolve(file));
         }
@@ -195,7 +195,7 @@ class MonitoringTest {
     /** One test of promtool: which alarm there is after some hours, and whether queries find something. */
     private static String test(String alarm, Map<String, String> trouble, List<String> found) {
         StringBuilder text = new StringBuilder("  - interval: " + MINUTES_BETWEEN + "m\n    input_series:\n");
-        Map<String, String> series = new TreeMap<>(FIGURES);
+        Map<String, String> series = new TreeMap<>(METRICS);
         series.put("up", "1");
         series.put("stave_cluster_compared_seconds", String.valueOf(HOURS * 3600));
         series.forEach((name, value) -> {

@@ -10,19 +10,19 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.engine.Engine;
 import io.stave.engine.io.SimulatedDirectory;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Command.Put;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.ServiceOn;
+import io.stave.server.service.TestServices;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.util.Access;
-import io.stave.server.util.Memory;
+import io.stave.server.util.AccessControl;
+import io.stave.server.util.MemoryBudget;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -38,10 +38,10 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a server on its own does when its disk is full, or slower than its clients. */
+/** Tests a standalone server whose disk is full or slower than its clients. */
 class PressureTest {
 
-    private static final int MOST_WAITING = 64 << 20;
+    private static final int MAX_PENDING_BYTES = 64 << 20;
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
 
@@ -53,10 +53,10 @@ class PressureTest {
     }
 
     @Test
-    void aFullDiskRefusesWritesAndTakesDeletesAndThenWrites() throws IOException {
+    void fullDiskRejectsWritesUntilDeletesFreeSpace() throws IOException {
         disk.capacity(150_000);
-        try (LocalStore store = ServiceOn.store(this::open);
-                FrontEnds server = new FrontEnds(store, new Access(directory))) {
+        try (StandaloneService store = TestServices.store(this::open);
+                FrontEnds server = new FrontEnds(store, new AccessControl(directory))) {
             String value = "x".repeat(2_000);
             int count = 0;
             HttpResponse<String> answer = server.http("PUT", "/kv/0", value);
@@ -102,16 +102,17 @@ class PressureTest {
 
     /** Else they would take the memory of everybody. */
     @Test
-    void writesThatWaitForTheDiskAreLimited() throws Exception {
+    void pendingWritesAreBounded() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
-        try (LocalStore store = ServiceOn.store(() -> blocked(go));
+        try (StandaloneService store = TestServices.store(() -> blocked(go));
                 AutoCloseable unused = go::countDown) {
-            Transaction put = Transaction.of(new Put(Key.of(Namespace.DEFAULT, new byte[1]), new byte[1 << 20]));
+            Transaction put =
+                    Transaction.of(new Put(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[1 << 20]));
             List<CompletableFuture<Outcome>> taken = new ArrayList<>();
             CompletableFuture<Outcome> last = store.execute(put, Consistency.QUORUM);
             while (!last.isCompletedExceptionally()) {
                 taken.add(last);
-                assertTrue(taken.size() < 2 * (MOST_WAITING >> 20), "there is no limit");
+                assertTrue(taken.size() < 2 * (MAX_PENDING_BYTES >> 20), "there is no limit");
                 last = store.execute(put, Consistency.QUORUM);
             }
             assertEquals(Reason.BUSY, reason(last));
@@ -122,8 +123,8 @@ class PressureTest {
     }
 
     @Test
-    void aLongValueThatTheStoreDoesNotTakeIsNotCalledTooLong() throws IOException {
-        try (LocalStore store = ServiceOn.store(this::open)) {
+    void rejectedChunkedValueIsNotReportedAsTooLong() throws IOException {
+        try (StandaloneService store = TestServices.store(this::open)) {
             KeyValueService stopped = (KeyValueService) Proxy.newProxyInstance(
                     getClass().getClassLoader(), new Class<?>[] {KeyValueService.class}, (proxy, method, arguments) -> {
                         if (method.getName().equals("upload")) {
@@ -132,7 +133,7 @@ class PressureTest {
                         return method.invoke(store, arguments);
                     });
             int length = 2 << 20;
-            try (FrontEnds server = new FrontEnds(stopped, new Access(directory))) {
+            try (FrontEnds server = new FrontEnds(stopped, new AccessControl(directory))) {
                 String set = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$" + length + "\r\n" + "x".repeat(length);
                 assertEquals(List.of("-LOADING this node was stopped"), server.redis(set));
             }
@@ -141,17 +142,17 @@ class PressureTest {
 
     /** Else one client could send them and leave, again and again, until there is no memory. */
     @Test
-    void writesThatWaitForTheDiskAreCountedThoughTheirClientHasGone() throws Exception {
+    void pendingWritesCountAfterTheirClientDisconnects() throws Exception {
         int length = 100_000;
         CountDownLatch go = new CountDownLatch(1);
-        try (LocalStore store = ServiceOn.store(() -> blocked(go));
-                FrontEnds server = new FrontEnds(store, new Access(directory));
+        try (StandaloneService store = TestServices.store(() -> blocked(go));
+                FrontEnds server = new FrontEnds(store, new AccessControl(directory));
                 AutoCloseable unused = go::countDown) {
             for (int i = 0; i < 3; i++) {
                 try (Socket client = new Socket(InetAddress.getLoopbackAddress(), server.httpPort())) {
                     String head = "PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: " + length + "\r\n\r\n";
                     client.getOutputStream().write((head + "x".repeat(length)).getBytes(US_ASCII));
-                    while (server.memory().taken() < (i + 1) * length) {
+                    while (server.memory().reserved() < (i + 1) * length) {
                         Thread.onSpinWait();
                     }
                 }
@@ -160,10 +161,10 @@ class PressureTest {
                 Thread.onSpinWait();
             }
             assertTrue(
-                    server.memory().taken() >= 3 * length,
-                    () -> "only " + server.memory().taken());
+                    server.memory().reserved() >= 3 * length,
+                    () -> "only " + server.memory().reserved());
             go.countDown();
-            while (server.memory().taken() > 0) {
+            while (server.memory().reserved() > 0) {
                 Thread.onSpinWait();
             }
         }
@@ -171,19 +172,19 @@ class PressureTest {
 
     /** The first one waits for a client who leaves no window for its answer, and the others for it. */
     @Test
-    void messagesThatWaitForAnAnswerToBeReadAreCounted() throws Exception {
+    void messagesQueuedBehindAnUnreadResponseAreCounted() throws Exception {
         String preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\6\4\0\0\0\0\0\0\4\0\0\0\0";
         String path = "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo";
         String head = "\203\206\4" + (char) path.length() + path + "\1\11localhost\17\20\20application/grpc";
         String messages = "\0\0\0\0\26\32\24stave/v1/stave.proto".repeat(400);
-        try (LocalStore store = ServiceOn.store(this::open);
-                FrontEnds server = new FrontEnds(store, new Access(directory));
+        try (StandaloneService store = TestServices.store(this::open);
+                FrontEnds server = new FrontEnds(store, new AccessControl(directory));
                 Socket client = new Socket(InetAddress.getLoopbackAddress(), server.httpPort())) {
             String frames = preface + "\0\0" + (char) head.length() + "\1\4\0\0\0\1" + head
                     + "\0" + (char) (messages.length() >> 8) + (char) (messages.length() & 0xFF) + "\0\0\0\0\0\1"
                     + messages;
             client.getOutputStream().write(frames.getBytes(ISO_8859_1));
-            while (server.memory().taken() < messages.length() - Memory.UNCOUNTED) {
+            while (server.memory().reserved() < messages.length() - MemoryBudget.UNCOUNTED) {
                 Thread.onSpinWait();
             }
         }

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.service.Namespace;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import java.io.IOException;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each request takes the right that it should, and no token is good for more than it says. */
+/** Tests that each request requires the correct right, and that no token allows more than it grants. */
 class RightsTest {
 
     /** All that change keys, with as few words as they take. */
@@ -56,7 +56,7 @@ class RightsTest {
             "FLUSHALL");
 
     /** All that tell something about keys. */
-    private static final List<String> QUESTIONS = List.of(
+    private static final List<String> READS = List.of(
             "GET a",
             "MGET a",
             "GETRANGE a 0 1",
@@ -80,8 +80,8 @@ class RightsTest {
     @TempDir
     private static Path directory;
 
-    private static Access access;
-    private static LocalStore store;
+    private static AccessControl access;
+    private static StandaloneService store;
     private static FrontEnds server;
     private static String reader;
     private static String writer;
@@ -89,11 +89,11 @@ class RightsTest {
 
     @BeforeAll
     static void start() throws IOException {
-        access = new Access(directory);
+        access = new AccessControl(directory);
         reader = access.create(new Grant("reader", Right.READ, null));
         writer = access.create(new Grant("writer", Right.WRITE, null));
         shop = access.create(new Grant("shop", Right.ADMIN, Namespace.of("shop")));
-        store = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of());
+        store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of());
         server = new FrontEnds(store, access);
         assertEquals(List.of("+OK", "+OK"), server.redis("AUTH " + writer, "SET a 1"));
     }
@@ -119,7 +119,7 @@ class RightsTest {
     }
 
     @Test
-    void whoMayReadChangesNothing() throws IOException {
+    void readTokenCannotWrite() throws IOException {
         for (String command : CHANGES) {
             String reply = redis(reader, command);
             assertTrue(reply.startsWith("-NOPERM "), command + ": " + reply);
@@ -134,14 +134,14 @@ class RightsTest {
 
     /** Requests that were slow are told with the address of who has sent them. */
     @Test
-    void whoMayReadDoesNotLearnWhoTheOthersAre() {
+    void readTokenCannotSeeOtherClients() {
         HttpResponse<String> figures = server.http("GET", "/api/v1/live", "", "Authorization", "Bearer " + reader);
         assertEquals(200, figures.statusCode());
         assertFalse(figures.body().contains("slow_requests"), figures.body());
     }
 
     @Test
-    void whoMayWriteDeletesNoNamespaceAndLooksAtNoOthers() throws IOException {
+    void writeTokenCannotFlushOrListClients() throws IOException {
         for (String command : List.of("FLUSHDB", "FLUSHALL", "CLIENT LIST")) {
             String reply = redis(writer, command);
             assertTrue(reply.startsWith("-NOPERM "), command + ": " + reply);
@@ -150,12 +150,12 @@ class RightsTest {
     }
 
     @Test
-    void aTokenOfANamespaceIsGoodForNoOther() throws IOException {
+    void namespaceTokenIsRejectedInOtherNamespaces() throws IOException {
         for (String command : CHANGES) {
             String reply = redis(shop, "SELECT 0", command);
             assertTrue(reply.startsWith("-NOPERM "), command + ": " + reply);
         }
-        for (String command : QUESTIONS) {
+        for (String command : READS) {
             String reply = redis(shop, "SELECT 0", command);
             assertTrue(reply.startsWith("-NOPERM "), command + ": " + reply);
         }
@@ -174,13 +174,13 @@ class RightsTest {
 
     /** Programs share connections, and reset them in between. */
     @Test
-    void whoResetsAConnectionIsAStranger() throws IOException {
+    void resetClearsAuthentication() throws IOException {
         assertTrue(redis(writer, "RESET", "GET a").startsWith("-NOAUTH "));
     }
 
     @Test
-    void strangersLearnNothing() throws IOException {
-        for (List<String> commands : List.of(CHANGES, QUESTIONS, List.of("INFO", "CLIENT LIST", "MULTI", "COMMAND"))) {
+    void unauthenticatedClientsLearnNothing() throws IOException {
+        for (List<String> commands : List.of(CHANGES, READS, List.of("INFO", "CLIENT LIST", "MULTI", "COMMAND"))) {
             for (String command : commands) {
                 String reply = server.redis(command).get(0);
                 assertTrue(reply.startsWith("-NOAUTH "), command + ": " + reply);

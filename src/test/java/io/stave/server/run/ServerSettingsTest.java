@@ -27,11 +27,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Settings that keep data and servers safe reach the part of a running server that heeds them. */
+/** Tests that safety-related settings take effect in a running server. */
 class ServerSettingsTest {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
-    private static final Pattern FORCES = Pattern.compile("(?m)^stave_force_seconds_count\\S* (\\S+)$");
+    private static final Pattern FSYNC_COUNT = Pattern.compile("(?m)^stave_force_seconds_count\\S* (\\S+)$");
 
     @TempDir
     private Path directory;
@@ -48,7 +48,7 @@ class ServerSettingsTest {
     }
 
     @Test
-    void bothPortsAreClosedToOthers() throws IOException {
+    void allowListAppliesToBothPorts() throws IOException {
         try (Server server = TestServer.in(directory).allow("10.0.0.0/8").start()) {
             assertEquals(-1, answered(server.httpPort()));
             assertEquals(-1, answered(server.redisPort()));
@@ -57,7 +57,7 @@ class ServerSettingsTest {
 
     /** A process that is killed loses nothing either, so that only the force itself tells. */
     @Test
-    void acknowledgedWritesAreForcedAndNobodyElseMayAskForACheckpoint() throws Exception {
+    void acknowledgedWritesAreSyncedAndCheckpointIsRestricted() throws Exception {
         try (Server server =
                 TestServer.in(directory).durability(Durability.SYNC).start()) {
             URI address = URI.create("http://127.0.0.1:" + server.httpPort());
@@ -67,8 +67,8 @@ class ServerSettingsTest {
             assertEquals(200, HTTP.send(put, BodyHandlers.discarding()).statusCode());
             HttpRequest metrics =
                     HttpRequest.newBuilder(address.resolve("/metrics")).build();
-            Matcher forces =
-                    FORCES.matcher(HTTP.send(metrics, BodyHandlers.ofString()).body());
+            Matcher forces = FSYNC_COUNT.matcher(
+                    HTTP.send(metrics, BodyHandlers.ofString()).body());
             assertTrue(forces.find());
             assertTrue(Double.parseDouble(forces.group(1)) > 0);
             assertEquals(
@@ -79,7 +79,7 @@ class ServerSettingsTest {
 
     /** What a node gets from the cluster takes the place of what it had. */
     @Test
-    void aServerWithDataJoinsNoCluster() throws IOException {
+    void serverWithDataCannotJoinACluster() throws IOException {
         Files.createDirectory(directory.resolve("store"));
         TestServer server = TestServer.in(directory).durability(Durability.SYNC).join("nowhere");
         StartException refusal = assertThrows(StartException.class, server::start);
@@ -88,7 +88,7 @@ class ServerSettingsTest {
 
     /** An upgrade would else wait for ever, and nobody could free space with other packages. */
     @Test
-    void aLowDiskDoesNotKeepAServiceFromStarting() {
+    void lowDiskSpaceDoesNotPreventStartup() {
         for (DiskRoom.Level level : DiskRoom.Level.values()) {
             assertTrue(Server.hasStarted(
                     new StoreHealth(true, true, true, true, new DiskRoom(level, 1, 1), List.of("the disk is low"))));

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A server for a test: on loopback, at free ports, and with what the test sets before it starts. */
+/** Builds a test server that listens on free loopback ports. */
 public final class TestServer {
 
     private final Path data;

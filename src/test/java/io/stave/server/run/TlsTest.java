@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** TLS on both ports, with a certificate that is exchanged while the server runs. The keys here protect nothing. */
+/**
+ * Tests TLS on both ports, including certificate rotation at runtime. The keys are test fixtures and protect nothing.
+ */
 class TlsTest {
 
     @TempDir
@@ -52,7 +54,7 @@ class TlsTest {
     }
 
     @Test
-    void aFileThatIsNoKeyIsNamed() throws IOException {
+    void invalidKeyFileIsNamedInTheError() throws IOException {
         use("first", 1_000);
         Files.writeString(key, "no key");
         StartException refusal = assertThrows(StartException.class, () -> Server.start(settings(certificate)));
@@ -60,7 +62,7 @@ class TlsTest {
     }
 
     @Test
-    void aKeyOfAnotherCertificateKeepsTheServerFromStarting() throws IOException {
+    void mismatchedKeyPreventsStartup() throws IOException {
         use("first", 1_000);
         copy("second.key", key, 1_000);
         StartException refusal = assertThrows(StartException.class, () -> Server.start(settings(certificate)));
@@ -68,7 +70,7 @@ class TlsTest {
     }
 
     @Test
-    void aNewCertificateIsServedWithoutARestart() throws Exception {
+    void newCertificateIsServedWithoutARestart() throws Exception {
         use("first", 1_000);
         Certificate first = read("first.pem");
         Certificate second = read("second.pem");
@@ -88,9 +90,9 @@ class TlsTest {
 
     /** Else nobody could connect between the two; and the key, which comes last, may be the older file. */
     @Test
-    void aNewCertificateIsUsedOnceItsKeyIsThereToo() throws IOException {
+    void newCertificateIsUsedOnlyOnceItsKeyIsPresent() throws IOException {
         use("first", 2_000);
-        Certificates certificates = Certificates.of(settings(certificate));
+        ServerCertificate certificates = ServerCertificate.of(settings(certificate));
         PemKeyCertOptions first = certificates.options();
         copy("second.pem", certificate, 3_000);
         assertFalse(certificates.refresh());
@@ -101,10 +103,10 @@ class TlsTest {
     }
 
     @Test
-    void aCertificateThatNobodyRenewsIsAProblemInTime() throws Exception {
+    void expiringCertificateIsReportedInAdvance() throws Exception {
         use("first", 1_000);
         Instant end = ((X509Certificate) read("first.pem")).getNotAfter().toInstant();
-        Certificates certificates = Certificates.of(settings(certificate));
+        ServerCertificate certificates = ServerCertificate.of(settings(certificate));
         assertEquals(List.of(), certificates.problems(end.minus(Duration.ofDays(8))));
         String soon = certificates.problems(end.minus(Duration.ofDays(6))).get(0);
         assertTrue(soon.contains(certificate + " expires on " + end), soon);
@@ -113,7 +115,7 @@ class TlsTest {
     }
 
     @Test
-    void aKeyWithoutACertificateIsRefused() throws IOException {
+    void keyWithoutACertificateIsRejected() throws IOException {
         use("first", 1_000);
         StartException refusal = assertThrows(StartException.class, () -> Server.start(settings(null)));
         assertEquals("TLS takes a certificate and its key: --tls-cert and --tls-key", refusal.getMessage());

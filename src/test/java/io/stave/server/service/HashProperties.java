@@ -16,7 +16,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 
-/** A hash beside a map that keeps the order in which its keys came. */
+/** Property tests that compare a hash with an insertion-ordered map. */
 class HashProperties {
 
     private static byte[] bytes(String text) {

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
 /**
- * What scripts rely on, wherever the data is. Each request may go to another node; as all are in this process, a
- * request names the function to run.
+ * Contract tests for the guarantees that scripts rely on, in any deployment. Each request may go to a different node.
+ * All nodes are in this process, so a request simply names the function to run.
  */
 public abstract class ProcedureContract {
 
@@ -52,41 +52,41 @@ public abstract class ProcedureContract {
                 + test.getTestClass().orElseThrow().getSimpleName() + "}";
     }
 
-    private Key key(String name) {
-        return Key.of(Namespace.DEFAULT, (slot + name).getBytes(UTF_8));
+    private NamespacedKey key(String name) {
+        return NamespacedKey.of(Namespace.DEFAULT, (slot + name).getBytes(UTF_8));
     }
 
     /** A call of a function. */
-    public static Call call(List<Key> keys, Function<Data, String> function) {
+    public static Call call(List<NamespacedKey> keys, Function<Data, String> function) {
         String name = "function" + NUMBER.incrementAndGet();
         FUNCTIONS.put(name, function);
         return new Call(keys, name.getBytes(UTF_8), false);
     }
 
-    private CompletableFuture<String> begin(List<Key> keys, Function<Data, String> function) {
+    private CompletableFuture<String> begin(List<NamespacedKey> keys, Function<Data, String> function) {
         return service().call(List.of(call(keys, function))).thenApply(answers -> new String(answers.get(0), UTF_8));
     }
 
-    private String run(List<Key> keys, Function<Data, String> function) {
+    private String run(List<NamespacedKey> keys, Function<Data, String> function) {
         return begin(keys, function).join();
     }
 
-    private static long add(Data data, Key key, long by) {
+    private static long add(Data data, NamespacedKey key, long by) {
         return data.execute(List.of(new Add(key, by))).result().number();
     }
 
-    private static String read(Data data, Key key) {
+    private static String read(Data data, NamespacedKey key) {
         Value value = data.execute(List.of(new Get(key))).result().value();
         return value == null ? "none" : new String(value.bytes(), UTF_8);
     }
 
-    private static void write(Data data, Key key, String value) {
+    private static void write(Data data, NamespacedKey key, String value) {
         assertTrue(data.execute(List.of(new Put(key, value.getBytes(UTF_8))))
                 .result()
                 .done());
     }
 
-    private String text(Key key) {
+    private String text(NamespacedKey key) {
         Value value = service().get(key, Consistency.QUORUM).join();
         return value == null ? null : new String(value.bytes(), UTF_8);
     }
@@ -99,9 +99,9 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void sawWhatItHasWrittenAndLeavesThat() {
-        Key one = key("one");
-        Key two = key("two");
+    void procedureReadsAndCommitsItsOwnWrites() {
+        NamespacedKey one = key("one");
+        NamespacedKey two = key("two");
         write(new Put(one, "before".getBytes(UTF_8)));
         String seen = run(List.of(one, two), data -> {
             String first = read(data, one);
@@ -120,8 +120,8 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void writesNothingIfItFails() {
-        Key one = key("one");
+    void failedProcedureWritesNothing() {
+        NamespacedKey one = key("one");
         CompletableFuture<String> failing = begin(List.of(one), data -> {
             write(data, one, "half");
             throw new ServiceException(Reason.VALUE_TOO_LONG, "on purpose");
@@ -138,18 +138,18 @@ public abstract class ProcedureContract {
     }
 
     /** Reads, and then writes what follows from it: somebody else in between would be lost. */
-    private static String increment(Data data, Key key) {
+    private static String increment(Data data, NamespacedKey key) {
         String before = read(data, key);
         write(data, key, Long.toString(before.equals("none") ? 1 : Long.parseLong(before) + 1));
         return before;
     }
 
     @Test
-    void everyIncrementCountsOnceWhoeverMakesIt() {
+    void concurrentIncrementsApplyExactlyOnce() {
         Random random = new Random(7);
         for (int round = 0; round < 3; round++) {
-            Key counter = key("counter" + round);
-            Key unnamed = key("unnamed" + round);
+            NamespacedKey counter = key("counter" + round);
+            NamespacedKey unnamed = key("unnamed" + round);
             List<CompletableFuture<?>> all = new ArrayList<>();
             AtomicInteger runs = new AtomicInteger();
             int scripts = 0;
@@ -174,8 +174,8 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void isNotRunAgainForABusyKeyThatItHasNamed() {
-        Key busy = key("busy");
+    void contentionOnADeclaredKeyCausesNoRetry() {
+        NamespacedKey busy = key("busy");
         AtomicInteger runs = new AtomicInteger();
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
@@ -194,9 +194,9 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void seesNoStateBetweenThoseOfTransactions() {
-        Key one = key("one");
-        Key two = key("two");
+    void procedureSeesNoPartialTransaction() {
+        NamespacedKey one = key("one");
+        NamespacedKey two = key("two");
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
             Transaction both = new Transaction(List.of(new Add(one, 1), new Add(two, -1)), List.of(), false, null);
@@ -211,8 +211,8 @@ public abstract class ProcedureContract {
     }
 
     @Test
-    void callsOfAClientTakeEffectInTheirOrder() {
-        Key list = key("list");
+    void callsOfOneClientApplyInOrder() {
+        NamespacedKey list = key("list");
         List<Call> calls = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
             String letter = Character.toString('A' + i);

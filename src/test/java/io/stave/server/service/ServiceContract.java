@@ -44,14 +44,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 
 /**
- * What every protocol relies on, wherever the data is: on one server, or on the nodes of a cluster with one shard or
- * several. Each test has a namespace of its own, and each request may go to another node.
+ * Contract tests for the guarantees that all protocols rely on, on a standalone server or a cluster with one or more
+ * shards. Each test has its own namespace, and each request may go to a different node.
  */
 public abstract class ServiceContract {
 
     private Namespace namespace;
-    private Key key;
-    private Key other;
+    private NamespacedKey key;
+    private NamespacedKey other;
 
     /** The server or node that takes the next request. */
     protected abstract KeyValueService service();
@@ -64,8 +64,8 @@ public abstract class ServiceContract {
         other = key("{slot}other");
     }
 
-    private Key key(String name) {
-        return Key.of(namespace, bytes(name));
+    private NamespacedKey key(String name) {
+        return NamespacedKey.of(namespace, bytes(name));
     }
 
     private static byte[] bytes(String text) {
@@ -84,21 +84,21 @@ public abstract class ServiceContract {
         return service().execute(transaction, Consistency.QUORUM).join();
     }
 
-    private Value value(Key wanted) {
+    private Value value(NamespacedKey wanted) {
         return service().get(wanted, Consistency.QUORUM).join();
     }
 
-    private String text(Key wanted) {
+    private String text(NamespacedKey wanted) {
         Value value = value(wanted);
         return value == null ? null : new String(value.bytes(), UTF_8);
     }
 
-    private static Put put(Key key, String value, Condition condition) {
+    private static Put put(NamespacedKey key, String value, Condition condition) {
         return new Put(key, bytes(value), "text/plain", Value.NEVER, condition, false);
     }
 
     @Test
-    void whatWasWrittenIsThereForAll() {
+    void writeIsVisibleOnEveryNode() {
         long version = run(put(key, "value", Condition.NONE)).version();
         Value value = value(key);
         assertArrayEquals(bytes("value"), value.bytes());
@@ -112,7 +112,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void conditionsAreJudgedAgainstTheLatestWrite() {
+    void conditionsAreCheckedAgainstTheLatestWrite() {
         assertEquals(Status.NOT_DONE, run(put(key, "1", Condition.PRESENT)).status());
         long first = run(put(key, "1", Condition.ABSENT)).version();
         assertEquals(Status.NOT_DONE, run(put(key, "2", Condition.ABSENT)).status());
@@ -124,7 +124,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void aTransactionIsAppliedWholeOrNotAtAll() {
+    void transactionIsAtomic() {
         run(put(key, "1", Condition.NONE));
         Outcome refused = run(List.of(), true, put(other, "x", Condition.NONE), put(key, "y", Condition.ABSENT));
         assertFalse(refused.applied());
@@ -140,7 +140,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void countersOfManyClientsLoseNothing() {
+    void concurrentIncrementsAreNotLost() {
         List<CompletableFuture<Outcome>> sums = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
             sums.add(service().execute(Transaction.of(new Add(key, 1)), Consistency.QUORUM));
@@ -155,7 +155,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void valuesAreChangedInPart() {
+    void valuesSupportPartialUpdates() {
         assertEquals(5, run(new SetRange(key, 3, bytes("ab"))).number());
         assertEquals(7, run(new Append(key, bytes("cd"))).number());
         assertEquals("\0\0\0abcd", text(key));
@@ -172,7 +172,7 @@ public abstract class ServiceContract {
         return new Field(bytes(name), bytes(value));
     }
 
-    private String fields(Key wanted) {
+    private String fields(NamespacedKey wanted) {
         StringBuilder all = new StringBuilder();
         for (Hash.Cursor fields = Hash.of(value(wanted)).fields(); fields.next(); ) {
             all.append(new String(fields.name(), UTF_8)).append('=').append(new String(fields.value(), UTF_8));
@@ -182,7 +182,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void fieldsOfAHashAreChangedOneByOne() {
+    void hashFieldsAreUpdatedIndividually() {
         assertEquals(
                 2,
                 run(new SetFields(key, false, List.of(field("a", "1"), field("b", "2"))))
@@ -216,7 +216,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void changesOfAHashThatComeTogetherAreOneWrite() {
+    void hashUpdatesInOneTransactionAreOneWrite() {
         SetFields set = new SetFields(key, false, List.of(field("a", "1")));
         List<Result> results = run(
                         List.of(), false, set, put(other, "x", Condition.NONE), new AddToField(key, bytes("b"), 2))
@@ -230,7 +230,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void aHashIsNoStringAndAStringNoHash() {
+    void hashesAndStringsAreDistinctTypes() {
         run(new SetFields(key, false, List.of(field("a", "1"))));
         byte[] looksLikeOne = value(key).bytes();
         run(new Put(other, looksLikeOne));
@@ -263,7 +263,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void aHashKeepsItsExpiryAndItsLimit() {
+    void hashKeepsItsExpiryAndSizeLimit() {
         run(new SetFields(key, false, List.of(field("a", "1"))));
         run(new SetExpiry(key, Command.in(1_000_000), SetExpiry.When.ALWAYS));
         long expiry = value(key).expiry();
@@ -279,7 +279,7 @@ public abstract class ServiceContract {
 
     /** The server never reads a hash to write it again: nobody has to begin anew because of the others. */
     @Test
-    void clientsOfOneHashLoseNothing() {
+    void concurrentHashUpdatesAreNotLost() {
         List<CompletableFuture<Outcome>> changes = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
             Command change = i % 2 == 0
@@ -308,7 +308,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void aRepeatedRequestIsCarriedOutOnce() {
+    void idempotentRequestExecutesOnce() {
         byte[] digest = new byte[32];
         Idempotency once = new Idempotency(namespace, bytes("request"), digest);
         Transaction add =
@@ -338,7 +338,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void aRepeatedCheckIsAnsweredAsBefore() {
+    void repeatedCheckReturnsTheOriginalResult() {
         Idempotency once = new Idempotency(namespace, bytes("check"), new byte[32]);
         Transaction check = new Transaction(List.of(), List.of(new Requirement(key, Condition.ABSENT)), false, once);
         assertTrue(run(check).applied());
@@ -347,7 +347,7 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void longValuesAreThereWholeOrNotAtAll() {
+    void chunkedValuesAreWrittenAtomically() {
         byte[] bytes = new byte[2 * Value.CHUNK_LENGTH + 100];
         new Random(1).nextBytes(bytes);
         upload(service(), key, bytes, false);
@@ -360,7 +360,7 @@ public abstract class ServiceContract {
         assertEquals("short", text(key));
     }
 
-    public static void upload(KeyValueService service, Key key, byte[] bytes, boolean commit) {
+    public static void upload(KeyValueService service, NamespacedKey key, byte[] bytes, boolean commit) {
         try (Upload upload = service.upload(key, Consistency.QUORUM)) {
             for (int from = 0; from < bytes.length; from += Value.CHUNK_LENGTH) {
                 upload.add(Arrays.copyOfRange(bytes, from, Math.min(bytes.length, from + Value.CHUNK_LENGTH)))
@@ -386,13 +386,13 @@ public abstract class ServiceContract {
     }
 
     @Test
-    void keysAreListedInOrderByPagesAndDeletedTogether() {
+    void keysAreListedInSortedPagesAndDeletedInBulk() {
         List<String> names = new ArrayList<>();
         for (char letter = 'a'; letter < 'z'; letter++) {
             names.add("k" + letter);
             run(put(key("k" + letter), "" + letter, Condition.NONE));
         }
-        Key elsewhere = Key.of(Namespace.of(namespace.name() + "2"), bytes("kx"));
+        NamespacedKey elsewhere = NamespacedKey.of(Namespace.of(namespace.name() + "2"), bytes("kx"));
         run(put(elsewhere, "no", Condition.NONE));
         run(put(key("z"), "no", Condition.NONE));
         List<String> listed = new ArrayList<>();

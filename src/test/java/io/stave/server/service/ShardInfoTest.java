@@ -59,7 +59,7 @@ class ShardInfoTest {
     }
 
     @Test
-    void aShardNeedsAMajorityOfItsOwnReplicas() {
+    void shardNeedsAMajorityOfItsOwnReplicas() {
         List<ShardInfo> all = List.of(new ShardInfo(1, Slots.ALL, true, List.of("a", "b", "c", "d", "e"), 5));
         List<ShardInfo> two = List.of(
                 new ShardInfo(2, new Slots(0, 9), true, List.of("a", "b", "c"), 3),

@@ -7,7 +7,7 @@ import io.stave.server.util.Grant.Right;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** A token allows what it says and nothing else, whatever the request. */
+/** Tests that a token allows exactly what it grants, for any request. */
 class GrantTest {
 
     private static final Namespace OWN = Namespace.of("own");
@@ -23,7 +23,7 @@ class GrantTest {
     }
 
     @Test
-    void eachRightHasThoseBeforeItInItsNamespaceAlone() {
+    void rightImpliesLowerRightsOnlyInItsNamespace() {
         for (Right right : Right.values()) {
             for (Right needed : Right.values()) {
                 boolean isEnough = needed.ordinal() <= right.ordinal();

@@ -25,8 +25,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What it costs to make one record, checksum and mask included, and to verify and copy its value out of a mapping; all
- * of it in the caches.
+ * Measures encoding one record, including checksum and mask, and verifying and copying its value from a mapping, with
+ * all data in the CPU caches.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)

@@ -12,13 +12,13 @@ import java.nio.ByteOrder;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.NoSuchFileException;
 
-/** A blob that is open for reading. It stays readable when its file is deleted. Thread-safe. */
+/** A blob file that is open for reading. It remains readable after the file is deleted. Thread-safe. */
 public final class BlobFile implements Closeable {
 
     /** {@code STAVEBLB}. */
     public static final long MAGIC = FileHeader.magic("STAVEBLB");
 
-    /** The format version written, and the newest one read. */
+    /** The format version that is written, and the highest that can be read. */
     public static final int VERSION = 1;
 
     private final BlobReference reference;
@@ -32,10 +32,10 @@ public final class BlobFile implements Closeable {
     }
 
     /**
-     * Opens the blob that is referred to, and verifies its header and its table.
+     * Opens the referenced blob and verifies its header and checksum table.
      *
-     * @throws NoSuchFileException if there is no such file
-     * @throws CorruptionException if it is not the blob that is meant
+     * @throws NoSuchFileException if the file is missing
+     * @throws CorruptionException if the file does not match the reference
      * @throws FormatVersionException if a newer release wrote it
      */
     public static BlobFile open(StoreDirectory directory, BlobReference reference) throws IOException {
@@ -51,7 +51,7 @@ public final class BlobFile implements Closeable {
     private static BlobTable table(ReadableFile file, BlobReference reference) throws IOException {
         ByteBuffer header = FileHeader.read(file, MAGIC, VERSION);
         FileHeader.verifyIdentity(header, file.name(), FileHeader.storeId(header), reference.id());
-        // The file may be longer: the last chunk of an upload may have been replaced by a shorter one.
+        // A longer file is valid, since an upload's last chunk may have been replaced by a shorter one.
         if (file.length() < reference.fileLength()) {
             throw damaged(file, file.length(), reference.fileLength() + " bytes", file.length() + " bytes");
         }
@@ -78,10 +78,10 @@ public final class BlobFile implements Closeable {
     }
 
     /**
-     * Reads a whole chunk and verifies it.
+     * Reads and verifies one chunk.
      *
-     * @param target has space for it; its position moves behind it. Not a mapping of a file (I9)
-     * @throws CorruptionException if it does not verify
+     * @param target receives the chunk, advancing its position. Must not be a file mapping (I9)
+     * @throws CorruptionException if the chunk is corrupt
      */
     public void read(int index, ByteBuffer target) throws IOException {
         int length = reference.chunkLength(index);
@@ -103,7 +103,7 @@ public final class BlobFile implements Closeable {
         target.position(from + length);
     }
 
-    /** Passes bytes of the value on without verifying them, as {@link ReadableFile#transferTo}. */
+    /** Transfers part of the value without verifying it. See {@link ReadableFile#transferTo}. */
     public long transferTo(long position, long count, WritableByteChannel target) throws IOException {
         long left = Math.max(0, reference.length() - position);
         return file.transferTo(reference.offset(position), Math.min(count, left), target);
@@ -115,7 +115,7 @@ public final class BlobFile implements Closeable {
                 offset,
                 expected,
                 actual,
-                "Only the key of this value is affected. Restore the value from elsewhere and put it again.");
+                "Only this key is affected. Restore the value from elsewhere and put it again.");
     }
 
     @Override

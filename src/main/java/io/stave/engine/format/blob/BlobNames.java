@@ -4,7 +4,7 @@ import java.util.HexFormat;
 import java.util.OptionalLong;
 
 /**
- * File names of blobs and of the journals of uploads: the id as 16 lower-case hexadecimal digits, and {@code .blob} or
+ * File names of blobs and upload journals: the id as 16 lowercase hex digits, followed by {@code .blob} or
  * {@code .upload}.
  */
 public final class BlobNames {
@@ -15,22 +15,21 @@ public final class BlobNames {
 
     private BlobNames() {}
 
-    /** Returns the file name of a blob. */
     public static String blob(long id) {
         return HexFormat.of().toHexDigits(id) + BLOB;
     }
 
-    /** Returns the file name of the journal of an upload to a blob. */
+    /** Returns the file name of an upload journal. */
     public static String upload(long id) {
         return HexFormat.of().toHexDigits(id) + UPLOAD;
     }
 
-    /** Returns the id of the blob that a file name stands for; empty if for none. */
+    /** Parses a blob file name. Returns empty for any other name. */
     public static OptionalLong parseBlob(String name) {
         return parse(name, BLOB);
     }
 
-    /** Returns the id of the upload that a file name stands for; empty if for none. */
+    /** Parses an upload journal file name. Returns empty for any other name. */
     public static OptionalLong parseUpload(String name) {
         return parse(name, UPLOAD);
     }

@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Writes a blob: its chunks in any order, then its table. Nothing refers to it before that, so after a crash the next
- * open deletes it. For one thread at a time.
+ * Writes a blob file: the chunks in any order, then the checksum table. No record refers to the file until then, so the
+ * next open deletes it after a crash. Not thread-safe.
  */
 public final class BlobOutput implements Closeable {
 
@@ -29,7 +29,7 @@ public final class BlobOutput implements Closeable {
         this.table = new BlobTable(storeId, id, 16);
     }
 
-    /** Creates the file, with its header. */
+    /** Creates the file and writes its header. */
     public static BlobOutput create(StoreDirectory directory, StoreId storeId, long id, int chunkLength)
             throws IOException {
         WritableFile file = directory.create(BlobNames.blob(id));
@@ -44,17 +44,17 @@ public final class BlobOutput implements Closeable {
         }
     }
 
-    /** Continues a file that {@link #create} made, perhaps before a restart. */
+    /** Reopens a file from {@link #create}, possibly after a restart. */
     public static BlobOutput reopen(StoreDirectory directory, StoreId storeId, long id, int chunkLength)
             throws IOException {
         return new BlobOutput(directory, storeId, id, chunkLength, directory.reopen(BlobNames.blob(id)));
     }
 
     /**
-     * Returns the bytes of a chunk on the heap, where a checksum may be computed. Others are copied, because they may
-     * be a mapping of a file (I9).
+     * Returns the chunk as a heap buffer that is safe to checksum. Other buffers are copied, because they may be file
+     * mappings (I9).
      *
-     * @throws IOException if they cannot be read
+     * @throws IOException if the buffer cannot be read
      */
     public static ByteBuffer onHeap(ByteBuffer chunk) throws IOException {
         if (chunk.hasArray()) {
@@ -81,10 +81,9 @@ public final class BlobOutput implements Closeable {
     }
 
     /**
-     * Writes a chunk, from position to limit and {@linkplain #onHeap on the heap}. Only the last one may be shorter
-     * than the others.
+     * Writes the remaining bytes of a {@linkplain #onHeap heap buffer} as one chunk. Only the last chunk may be short.
      *
-     * @return its checksum
+     * @return the chunk's checksum
      */
     public int write(int index, ByteBuffer chunk) throws IOException {
         int checksum = checksum(index, chunk);
@@ -93,7 +92,7 @@ public final class BlobOutput implements Closeable {
         return checksum;
     }
 
-    /** Whether the file has these bytes as chunk {@code index} already, of which the checksum alone is no proof. */
+    /** Whether chunk {@code index} already holds exactly these bytes. A matching checksum alone would not prove it. */
     public boolean holds(int index, ByteBuffer chunk) throws IOException {
         ByteBuffer there = ByteBuffer.allocate(chunk.remaining());
         try (ReadableFile written = directory.open(BlobNames.blob(id))) {
@@ -102,8 +101,8 @@ public final class BlobOutput implements Closeable {
         return there.flip().equals(chunk);
     }
 
-    /** Tells the checksum of a chunk that was written before a restart. */
-    public void known(int index, int checksum) {
+    /** Restores the checksum of a chunk written before a restart. */
+    public void restoreChecksum(int index, int checksum) {
         table.set(index, checksum);
     }
 
@@ -111,15 +110,14 @@ public final class BlobOutput implements Closeable {
         return FileHeader.LENGTH + (long) index * chunkLength;
     }
 
-    /** Forces what was written. */
     public void force() throws IOException {
         file.force();
     }
 
     /**
-     * Writes the table, and forces the file and its name, so that a record may refer to the blob.
+     * Writes the table and syncs the file and the directory, after which a record may refer to the blob.
      *
-     * @param length of the value; all of its chunks must have been written
+     * @param length the value length; all of its chunks must have been written
      */
     public BlobReference finish(long length) throws IOException {
         BlobReference bare = new BlobReference(id, length, chunkLength, 0);
@@ -132,7 +130,6 @@ public final class BlobOutput implements Closeable {
         return new BlobReference(id, length, chunkLength, checksum);
     }
 
-    /** Closes the file. */
     @Override
     public void close() throws IOException {
         file.close();

@@ -7,7 +7,7 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The value of a record that refers to a blob, little-endian:
+ * A reference to a blob, stored as the value of a record. Little-endian:
  *
  * <pre>
  *   0                8                16              20              24
@@ -17,37 +17,36 @@ import org.jspecify.annotations.Nullable;
  *   +----------------+----------------+---------------+---------------+
  * </pre>
  *
- * @param id of the blob, which is also its file name
- * @param length of the value, in bytes
- * @param chunkLength of every chunk but the last, in bytes
- * @param tableChecksum the checksum of the blob's table, by which all of the value is verified
+ * @param id the blob id, which determines the file name
+ * @param length the value length in bytes
+ * @param chunkLength the length of every chunk but the last, in bytes
+ * @param tableChecksum the checksum of the blob's checksum table, which transitively covers the whole value
  */
 public record BlobReference(long id, long length, int chunkLength, int tableChecksum) {
 
-    /** Bytes on disk. */
     public static final int LENGTH = 8 + 8 + 4 + 4;
 
-    /** The shortest chunk, in bytes. */
+    /** The minimum chunk length in bytes. */
     public static final int MIN_CHUNK = 512;
 
-    /** The longest chunk, in bytes: 64 MiB. */
+    /** The maximum chunk length: 64 MiB. */
     public static final int MAX_CHUNK = 1 << 26;
 
-    /** The most chunks: their checksums are held in memory. */
+    /** The maximum number of chunks, whose checksums are all held in memory. */
     public static final int MAX_CHUNKS = 1 << 27;
 
     /**
-     * Checks the lengths.
+     * Validates the lengths.
      *
-     * @throws IllegalArgumentException if no blob has such lengths
+     * @throws IllegalArgumentException if they are out of range
      */
     public BlobReference {
         if (length < 0 || chunkLength < MIN_CHUNK || chunkLength > MAX_CHUNK || length / chunkLength >= MAX_CHUNKS) {
-            throw new IllegalArgumentException("no blob has " + length + " bytes in chunks of " + chunkLength);
+            throw new IllegalArgumentException("invalid blob size: " + length + " bytes in chunks of " + chunkLength);
         }
     }
 
-    /** Spelled out: on Java 17 the one that a record brings keeps the class loader of an application that has gone. */
+    /** Written by hand because on Java 17 the generated method leaks the class loader of an undeployed application. */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof BlobReference that
@@ -62,7 +61,7 @@ public record BlobReference(long id, long length, int chunkLength, int tableChec
         return Long.hashCode(id);
     }
 
-    /** Returns the bytes of the reference, in a new buffer. */
+    /** Encodes the reference into a new buffer. */
     public ByteBuffer encode() {
         return ByteBuffer.allocate(LENGTH)
                 .order(ByteOrder.LITTLE_ENDIAN)
@@ -74,26 +73,26 @@ public record BlobReference(long id, long length, int chunkLength, int tableChec
     }
 
     /**
-     * Reads a reference.
+     * Decodes a reference.
      *
-     * @param bytes holds it from {@code at} on; little-endian
-     * @param valueLength the bytes of the value that is to be one
-     * @throws IllegalArgumentException if it is none
+     * @param bytes a little-endian buffer that holds it at {@code at}
+     * @param valueLength the length of the record's value
+     * @throws IllegalArgumentException if the value is not a valid reference
      */
     public static BlobReference decode(ByteBuffer bytes, int at, int valueLength) {
         if (valueLength != LENGTH) {
-            throw new IllegalArgumentException("a reference has " + LENGTH + " bytes, not " + valueLength);
+            throw new IllegalArgumentException("a blob reference must have " + LENGTH + " bytes, not " + valueLength);
         }
         return new BlobReference(
                 bytes.getLong(at), bytes.getLong(at + 8), bytes.getInt(at + 16), bytes.getInt(at + 20));
     }
 
     /**
-     * Reads a reference that is the value of a record.
+     * Decodes a reference from a record's value.
      *
-     * @param file that the record was read from
-     * @param offset of the record there
-     * @throws CorruptionException if it is none
+     * @param file the record's file, for the error message
+     * @param offset the record's offset, for the error message
+     * @throws CorruptionException if the value is not a valid reference
      */
     public static BlobReference decode(byte[] value, String file, long offset) {
         try {
@@ -103,27 +102,25 @@ public record BlobReference(long id, long length, int chunkLength, int tableChec
         }
     }
 
-    /** The file's name. */
     public String file() {
         return BlobNames.blob(id);
     }
 
-    /** How many chunks the value has. */
     public int chunks() {
         return (int) ((length + chunkLength - 1) / chunkLength);
     }
 
-    /** The bytes of chunk {@code index}. */
+    /** The length of chunk {@code index}. */
     public int chunkLength(int index) {
         return (int) Math.min(chunkLength, length - (long) index * chunkLength);
     }
 
-    /** Where in the file the byte at {@code position} of the value lies. */
+    /** Translates a position in the value to a file offset. */
     long offset(long position) {
         return FileHeader.LENGTH + position;
     }
 
-    /** Bytes of the whole file. */
+    /** The expected file length. */
     public long fileLength() {
         return offset(length) + BlobTable.length(chunks());
     }

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * The layout of a blob, and the table at its end. Little-endian:
+ * The checksum table at the end of a blob file, and the layout of that file. Little-endian:
  *
  * <pre>
  *   0        64                          64 + length                              end
@@ -19,10 +19,9 @@ import java.util.zip.CRC32C;
  *   +--------+---------------------------+------------------+-----------+---------+
  * </pre>
  *
- * A {@link FileHeader} with magic {@code STAVEBLB} comes first. The checksum of a chunk is its CRC32C, XORed with a
- * mask of store, blob and offset ({@link ChecksumMask}), so that a chunk verifies nowhere else. That of the table,
- * which covers the two lengths too, stands in the {@link BlobReference}: so the record that refers to a blob vouches
- * for all of it.
+ * The header is a {@link FileHeader} with magic {@code STAVEBLB}. A chunk's checksum is its CRC32C XORed with a
+ * {@link ChecksumMask} of store, blob and offset, so a misplaced chunk fails verification. The table's own checksum
+ * includes the two lengths and is stored in the {@link BlobReference}, so the referring record covers the whole blob.
  */
 final class BlobTable {
 
@@ -36,15 +35,12 @@ final class BlobTable {
         this.checksums = new int[capacity];
     }
 
-    /** Bytes of the table of a blob with so many chunks. */
+    /** The encoded length of a table with this many chunks. */
     static long length(int chunks) {
         return (long) chunks * Integer.BYTES + LENGTHS;
     }
 
-    /**
-     * The checksum of a chunk that begins at {@code offset} of the file. The bytes, from position to limit, must not be
-     * a mapping of a file (I9).
-     */
+    /** Returns the checksum of a chunk at file offset {@code offset}. The buffer must not be a file mapping (I9). */
     int checksum(ByteBuffer chunk, long offset) {
         CRC32C crc = new CRC32C();
         crc.update(chunk.duplicate());
@@ -62,7 +58,7 @@ final class BlobTable {
         return checksums[index];
     }
 
-    /** The table as on disk, of the first chunks, in a new buffer. */
+    /** Encodes the table for the first {@code chunks} chunks into a new buffer. */
     ByteBuffer encode(int chunks, long length, int chunkLength) {
         ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(length(chunks))).order(ByteOrder.LITTLE_ENDIAN);
         for (int i = 0; i < chunks; i++) {
@@ -71,7 +67,7 @@ final class BlobTable {
         return bytes.putLong(length).putInt(chunkLength).flip();
     }
 
-    /** Takes the table over from a little-endian buffer. */
+    /** Loads the checksums from a little-endian buffer. */
     void decode(ByteBuffer bytes, int chunks) {
         for (int i = 0; i < chunks; i++) {
             set(i, bytes.getInt(i * Integer.BYTES));

@@ -18,39 +18,36 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of an upload: the key, and which chunks have arrived. Little-endian:
+ * The journal of a resumable upload, which records its key and the chunks received. Little-endian:
  *
  * <pre>
- *   0        64                                    96 + key length
+ *   0        64                                80            84 + key length
  *   +--------+---------------------------------+-----+-------+-------+-----
  *   | header | begun u64, chunk u32, key length | key | crc   | entry | ...
  *   |        | u32                              |     | u32   | 16    |
  *   +--------+---------------------------------+-----+-------+-------+-----
- *
- *   entry: index u32, length u32 (0: the chunk counts no more), checksum of the chunk u32, crc u32
+ *   entry: index u32, length u32 (0 invalidates the chunk), chunk checksum u32, crc u32
  * </pre>
  *
- * A {@link FileHeader} with magic {@code STAVEUPL} comes first. Each crc is the CRC32C of what precedes it in its part,
- * XORed with the mask of its offset. A chunk is entered after it was forced, and the entry is forced before the chunk
- * is acknowledged; what follows the last entry that verifies is a torn one, and is written over.
+ * The header is a {@link FileHeader} with magic {@code STAVEUPL}. Each crc is the CRC32C of the preceding bytes of its
+ * section, XORed with the mask for its offset. A chunk is synced before its entry is written, and the entry is synced
+ * before the chunk is acknowledged. Anything after the last valid entry is a torn write and is overwritten.
  */
 public final class UploadJournal implements Closeable {
 
-    /** The first bytes of the file. */
     public static final long MAGIC = FileHeader.magic("STAVEUPL");
 
-    /** The version of the format. */
     public static final int VERSION = 1;
 
     private static final int FIXED = 8 + 4 + 4;
     private static final int ENTRY = 4 * Integer.BYTES;
     private static final int CRC_IN_ENTRY = 3 * Integer.BYTES;
 
-    /** A chunk that has arrived. */
+    /** A received chunk. */
     public record Chunk(int length, int checksum) {
 
         /**
-         * Spelled out: on Java 17 the one that a record brings keeps the class loader of an application that has gone.
+         * Written by hand because on Java 17 the generated method leaks the class loader of an undeployed application.
          */
         @Override
         public boolean equals(@Nullable Object other) {
@@ -64,17 +61,17 @@ public final class UploadJournal implements Closeable {
     }
 
     /**
-     * What the journal says.
+     * The content of a journal.
      *
-     * @param id of the upload, and of the blob that comes of it
-     * @param key what the value is for
-     * @param begun when the upload was begun, in epoch milliseconds
-     * @param chunkLength of every chunk but the last
-     * @param chunks those that have arrived, by index
-     * @param end where the next entry goes
+     * @param id the id of the upload and of the resulting blob
+     * @param key the target key
+     * @param begun the start time in epoch milliseconds
+     * @param chunkLength the length of every chunk but the last
+     * @param chunks the received chunks by index
+     * @param end the offset for the next entry
      */
     public record State(long id, byte[] key, long begun, int chunkLength, Map<Integer, Chunk> chunks, long end) {
-        /** The bytes of the chunks that have arrived. */
+        /** The total size of the received chunks. */
         public long bytes() {
             return chunks.values().stream().mapToLong(Chunk::length).sum();
         }
@@ -90,7 +87,7 @@ public final class UploadJournal implements Closeable {
         this.end = end;
     }
 
-    /** Creates and forces the journal of a new upload; its name is not forced. */
+    /** Creates and syncs the journal of a new upload. Does not sync the directory. */
     public static UploadJournal create(
             StoreDirectory directory, StoreId storeId, long id, byte[] key, long begun, int chunkLength)
             throws IOException {
@@ -111,7 +108,7 @@ public final class UploadJournal implements Closeable {
         }
     }
 
-    /** Goes on with the journal that says {@code state}. */
+    /** Reopens a journal for appending after {@code state}. */
     public static UploadJournal reopen(StoreDirectory directory, StoreId storeId, State state) throws IOException {
         return new UploadJournal(directory.reopen(BlobNames.upload(state.id())), storeId, state.id(), state.end());
     }
@@ -119,8 +116,8 @@ public final class UploadJournal implements Closeable {
     /**
      * Reads a journal.
      *
-     * @throws CorruptionException if it does not say what the upload is for; a crash may leave it so, before the upload
-     *     had an id
+     * @throws CorruptionException if its initial record is invalid, which a crash can cause before the upload's id was
+     *     returned
      * @throws FormatVersionException if a newer release wrote it
      */
     public static State read(StoreDirectory directory, long id) throws IOException {
@@ -136,7 +133,7 @@ public final class UploadJournal implements Closeable {
                     || keyLength > bytes.remaining() - FIXED - Integer.BYTES
                     || !verifies(bytes, 0, head, seed)) {
                 throw new CorruptionException(
-                        file.name(), FileHeader.LENGTH, "what the upload is for", "no such record");
+                        file.name(), FileHeader.LENGTH, "the upload's initial record", "no valid record");
             }
             byte[] key = new byte[keyLength];
             bytes.get(FIXED, key);
@@ -172,13 +169,13 @@ public final class UploadJournal implements Closeable {
         return (int) crc.getValue() ^ ChecksumMask.at(seed, offset);
     }
 
-    /** Notes a chunk that has been forced, and forces the entry. */
-    public void arrived(int index, Chunk chunk) throws IOException {
+    /** Appends and syncs the entry for a chunk that has already been synced. */
+    public void recordChunk(int index, Chunk chunk) throws IOException {
         append(entry(index, chunk.length, chunk.checksum));
     }
 
-    /** Removes the entry of a chunk that is about to be overwritten, and forces that. */
-    public void forget(int index) throws IOException {
+    /** Durably invalidates a chunk that is about to be overwritten. */
+    public void invalidate(int index) throws IOException {
         append(entry(index, 0, 0));
     }
 
@@ -190,7 +187,7 @@ public final class UploadJournal implements Closeable {
                 .putInt(checksum);
     }
 
-    /** Writes the buffer with a checksum behind it, and forces the file. */
+    /** Appends the buffer and its checksum, and syncs the file. */
     private void append(ByteBuffer part) throws IOException {
         int length = part.position();
         part.putInt(crc(part, 0, length, seed, end));

@@ -1,6 +1,6 @@
 /**
- * Blobs: the files that hold one large value each, in chunks with a checksum. Their format; writing one, reading one;
- * the journal of an upload that may be resumed.
+ * Blob files, each holding one large value in checksummed chunks: their format, writer and reader, and the journal of a
+ * resumable upload.
  */
 @NullMarked
 package io.stave.engine.format.blob;

@@ -5,14 +5,14 @@ import io.stave.FormatVersionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hint is missing or cannot be used; the message says why. Checked, because it is never fatal: whoever gets it reads
- * the segment instead.
+ * Signals that a hint file is missing or unusable. It is checked because it is never fatal: the caller scans the
+ * segment instead.
  */
 public final class BadHintException extends Exception {
 
     private static final long serialVersionUID = 1L;
 
-    /** The offset of the format version in every file. */
+    /** The offset of the format version in every file header. */
     private static final long VERSION_OFFSET = 8;
 
     private final long offset;
@@ -41,17 +41,15 @@ public final class BadHintException extends Exception {
         this.actual = actual;
     }
 
-    /** The offset in the file at which something is wrong. */
+    /** The file offset of the problem. */
     public long offset() {
         return offset;
     }
 
-    /** What should be there. */
     public String expected() {
         return expected;
     }
 
-    /** What is there. */
     public String actual() {
         return actual;
     }

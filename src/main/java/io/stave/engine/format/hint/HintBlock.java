@@ -4,19 +4,18 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A verified block of a sorted hint in memory. Immutable.
+ * An immutable, verified block of a sorted hint file.
  *
- * @param offset the offset of the block in the file
- * @param bytes the block, in an array
- * @param places where in the block each entry begins
+ * @param offset the block's file offset
+ * @param bytes the block, backed by an array
+ * @param places the offset of each entry within the block
  */
-@SuppressWarnings("ArrayRecordComponent") // nobody compares blocks
+@SuppressWarnings("ArrayRecordComponent") // blocks are never compared
 record HintBlock(long offset, ByteBuffer bytes, int[] places) {
 
-    /** Has no entry. */
     static final HintBlock NONE = new HintBlock(0, ByteBuffer.allocate(0), new int[0]);
 
-    /** Finds the entries of a block whose checksum is right; null if they are not possible in this hint. */
+    /** Indexes the entries of a block whose checksum has passed. Returns null if they are invalid. */
     static @Nullable HintBlock of(long offset, ByteBuffer bytes, HintReader hint) {
         int place = HintFormat.BLOCK_HEADER_LENGTH;
         int end = place + HintFormat.payloadLength(bytes, 0);
@@ -24,7 +23,7 @@ record HintBlock(long offset, ByteBuffer bytes, int[] places) {
         int[] places = new int[Math.max(0, Math.min(count, end))];
         for (int i = 0; i < places.length; i++) {
             places[i] = place;
-            int length = hint.legalEntry(bytes, place, end);
+            int length = hint.validEntryLength(bytes, place, end);
             if (length == 0) {
                 return null;
             }
@@ -33,23 +32,22 @@ record HintBlock(long offset, ByteBuffer bytes, int[] places) {
         return count > 0 && place == end ? new HintBlock(offset, bytes, places) : null;
     }
 
-    /** Whether its keys are long. */
+    /** Whether the block is oversized because of long keys. */
     boolean isLong() {
-        return LongBlocks.isLong(bytes.capacity());
+        return LargeBlockCache.isLong(bytes.capacity());
     }
 
-    /** How many entries it has. */
     int count() {
         return places.length;
     }
 
-    /** Compares the key of an entry with another one. */
+    /** Compares the key of an entry with {@code key}. */
     int compareKey(int index, byte[] key) {
         return HintFormat.compareKey(bytes, places[index], key);
     }
 
-    /** The index of the first entry whose key is not smaller. */
-    int firstFrom(byte[] key) {
+    /** Returns the index of the first entry whose key is at least {@code key}. */
+    int lowerBound(byte[] key) {
         int low = 0;
         int high = places.length;
         while (low < high) {

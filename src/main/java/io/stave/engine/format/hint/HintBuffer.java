@@ -12,39 +12,39 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the entries of a segment's hint while the segment is written, so that it need not be read again: one for
- * each record, in the order of the records, and the offsets of records that a later one of their key replaced.
+ * Buffers hint entries while a segment is written, so that sealing need not read it back. Holds one entry per record in
+ * log order, plus the offsets of superseded records.
  *
- * <p>Takes memory outside the heap, {@value #PIECE} bytes at a time so that no append waits long for it, and
- * {@value #MOST} bytes at most. If that is not enough, or there is no memory, everything is discarded, and the hint is
- * made by reading the segment. Not thread-safe.
+ * <p>Off-heap memory is allocated {@value #CHUNK_SIZE} bytes at a time, which keeps append latency low, up to
+ * {@value #MAX_BYTES} bytes. If that is exceeded or an allocation fails, the buffer is discarded and the hint file is
+ * built by scanning the segment. Not thread-safe.
  */
 public final class HintBuffer implements Closeable {
 
-    /** The most bytes for one segment. */
-    public static final int MOST = 16 << 20;
+    /** The maximum memory per segment. */
+    public static final int MAX_BYTES = 16 << 20;
 
-    /** The bytes that are allocated at a time: more than the longest entry. */
-    static final int PIECE = 128 << 10;
+    /** The allocation unit, which exceeds the longest entry. */
+    static final int CHUNK_SIZE = 128 << 10;
 
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
     private final StoreDirectory directory;
-    private final Pieces entries = new Pieces();
-    private final Pieces superseded = new Pieces();
+    private final ChunkList entries = new ChunkList();
+    private final ChunkList superseded = new ChunkList();
     private int pieces;
     private long count;
-    private boolean onlyLastingPuts = true;
+    private boolean onlyPermanentPuts = true;
     private boolean discarded;
 
-    /** A piece of memory and how much of it is used. */
-    private static final class Piece {
+    /** A chunk of memory and its used length. */
+    private static final class Chunk {
         private @Nullable Mapping memory;
-        private ByteBuffer bytes = NOTHING;
+        private ByteBuffer bytes = EMPTY;
         private int end;
 
         void release() {
-            bytes = NOTHING;
+            bytes = EMPTY;
             end = 0;
             if (memory != null) {
                 memory.release();
@@ -53,26 +53,29 @@ public final class HintBuffer implements Closeable {
         }
     }
 
-    /** Pieces of memory, one after the other. */
-    private final class Pieces {
-        private final List<Piece> all = new ArrayList<>();
-        private Piece last = new Piece();
+    /** An append-only list of chunks. */
+    private final class ChunkList {
+        private final List<Chunk> all = new ArrayList<>();
+        private Chunk last = new Chunk();
 
-        /** Whether {@code bytes} more fit into {@link #last}, after another piece was allocated if need be. */
+        /**
+         * Ensures that {@link #last} has room for {@code bytes}, allocating a chunk if needed. Returns false on
+         * failure.
+         */
         boolean hasRoom(int bytes) {
             return last.bytes.capacity() - last.end >= bytes || grow();
         }
 
-        /** Allocates another piece; if that fails everything is discarded. */
+        /** Allocates another chunk, or discards the whole buffer if that fails. */
         private boolean grow() {
-            if (discarded || (pieces + 1) * PIECE > MOST) {
+            if (discarded || (pieces + 1) * CHUNK_SIZE > MAX_BYTES) {
                 discard();
                 return false;
             }
             try {
-                Piece next = new Piece();
+                Chunk next = new Chunk();
                 all.add(next);
-                Mapping memory = directory.allocate(PIECE);
+                Mapping memory = directory.allocate(CHUNK_SIZE);
                 next.memory = memory;
                 next.bytes = memory.buffer();
                 last = next;
@@ -85,17 +88,17 @@ public final class HintBuffer implements Closeable {
         }
 
         void release() {
-            all.forEach(Piece::release);
+            all.forEach(Chunk::release);
             all.clear();
         }
     }
 
-    /** Creates an empty buffer, which takes no memory yet. */
+    /** Creates an empty buffer. Memory is allocated on demand. */
     public HintBuffer(StoreDirectory directory) {
         this.directory = directory;
     }
 
-    /** Adds the entry of a record; the parameters are those of {@link HintWriter#add}. */
+    /** Adds the entry for a record. See {@link HintWriter#add} for the parameters. */
     public void add(
             int kind,
             int flags,
@@ -111,7 +114,7 @@ public final class HintBuffer implements Closeable {
         if (!entries.hasRoom(length)) {
             return;
         }
-        Piece last = entries.last;
+        Chunk last = entries.last;
         ByteBuffer bytes = last.bytes;
         int at = last.end;
         HintFormat.putEntry(bytes, at, kind, kept, sequence, (int) recordOffset, recordLength, keyLength);
@@ -120,14 +123,14 @@ public final class HintBuffer implements Closeable {
         }
         bytes.put(HintFormat.keyPosition(at, kept), key, keyPosition, keyLength);
         last.end = at + length;
-        onlyLastingPuts &= kept == 0 && kind != HintFormat.TOMBSTONE;
+        onlyPermanentPuts &= kept == 0 && kind != HintFormat.TOMBSTONE;
         count++;
     }
 
-    /** Notes that a later record of the same key has replaced the one at this offset. */
+    /** Marks the record at this offset as superseded by a later record for the same key. */
     public void supersede(int recordOffset) {
         if (superseded.hasRoom(Integer.BYTES)) {
-            Piece last = superseded.last;
+            Chunk last = superseded.last;
             last.bytes.putInt(last.end, recordOffset);
             last.end += Integer.BYTES;
         }
@@ -140,33 +143,33 @@ public final class HintBuffer implements Closeable {
         superseded.release();
     }
 
-    /** Whether all {@code records} have an entry; false after anything was discarded. */
+    /** Whether there is an entry for each of the {@code records}. False once the buffer has been discarded. */
     public boolean holdsAll(long records) {
         return !discarded && count == records;
     }
 
     /**
-     * Whether all entries are puts without an expiry. Then {@link #supersede} has been told of every replaced record,
-     * since the keydir names it at each put. It does not after a delete or an expiry, when the keydir has no location
-     * for the key.
+     * Whether all entries are puts without an expiry. In that case {@link #supersede} has seen every superseded record,
+     * because each put gets the previous location from the keydir. After a delete or an expiry the keydir has no
+     * location to return.
      */
-    public boolean onlyLastingPuts() {
-        return onlyLastingPuts;
+    public boolean onlyPermanentPuts() {
+        return onlyPermanentPuts;
     }
 
-    /** Shows the offsets of the replaced records. */
+    /** Visits the offsets of superseded records. */
     public void readSuperseded(IntConsumer visitor) {
-        for (Piece piece : superseded.all) {
+        for (Chunk piece : superseded.all) {
             for (int at = 0; at < piece.end; at += Integer.BYTES) {
                 visitor.accept(piece.bytes.getInt(at));
             }
         }
     }
 
-    /** Shows the entries, in the order they were added. */
+    /** Visits the entries in insertion order. */
     public void read(HintVisitor visitor) throws IOException {
         HintCursor cursor = new HintCursor();
-        for (Piece piece : entries.all) {
+        for (Chunk piece : entries.all) {
             for (int at = 0; at < piece.end; ) {
                 cursor.set(piece.bytes, at);
                 visitor.entry(cursor);
@@ -175,7 +178,7 @@ public final class HintBuffer implements Closeable {
         }
     }
 
-    /** Frees the memory; whatever is added later is discarded. */
+    /** Frees the memory. Later additions are ignored. */
     @Override
     public void close() {
         discard();

@@ -3,8 +3,8 @@ package io.stave.engine.format.hint;
 import java.nio.ByteBuffer;
 
 /**
- * An entry of a hint. The same object is used for one entry after the other: it and its buffer are valid only until the
- * visitor returns.
+ * A flyweight view of a hint entry. The instance is reused, so it and its buffer are valid only until the visitor
+ * returns.
  */
 public final class HintCursor {
 
@@ -20,7 +20,6 @@ public final class HintCursor {
         flags = HintFormat.flags(newBuffer, newPosition);
     }
 
-    /** Where in the buffer the entry begins. */
     int position() {
         return position;
     }
@@ -30,37 +29,33 @@ public final class HintCursor {
         return HintFormat.kind(buffer, position);
     }
 
-    /** Whether the record is a tombstone. */
     public boolean tombstone() {
         return kind() == HintFormat.TOMBSTONE;
     }
 
-    /** The sequence of the record. */
     public long sequence() {
         return HintFormat.sequence(buffer, position);
     }
 
-    /** Where in the segment the record starts. */
+    /** The record's offset in the segment. */
     public int offset() {
         return HintFormat.offset(buffer, position);
     }
 
-    /** The bytes of the whole record. */
+    /** The length of the whole record, including its header. */
     public int recordLength() {
         return HintFormat.recordLength(buffer, position);
     }
 
-    /** The bytes of the key. */
     public int keyLength() {
         return HintFormat.keyLength(buffer, position);
     }
 
-    /** The record's flags that outlive its batch: 1 if it has an expiry. */
+    /** The record's flags without the batch flag: 1 if it has an expiry. */
     public int flags() {
         return flags;
     }
 
-    /** Whether the record has an expiry. */
     public boolean hasExpiry() {
         return (flags & HintFormat.EXPIRY) != 0;
     }
@@ -70,7 +65,7 @@ public final class HintCursor {
         return hasExpiry() ? HintFormat.expiry(buffer, position) : 0;
     }
 
-    /** The memory the entry lies in, little-endian, for absolute access by the visiting thread; not to be changed. */
+    /** The little-endian buffer that holds the entry. For absolute reads by the visiting thread only. */
     public ByteBuffer buffer() {
         return buffer;
     }

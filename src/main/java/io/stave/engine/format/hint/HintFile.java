@@ -2,23 +2,21 @@ package io.stave.engine.format.hint;
 
 import java.util.HexFormat;
 
-/** File names of hints: the segment's id as 16 lower-case hexadecimal digits, and {@code .hint}. */
+/** Hint file names: the segment id as 16 lowercase hex digits, followed by {@code .hint}. */
 public final class HintFile {
 
-    /** The end of each file name. */
     public static final String SUFFIX = ".hint";
 
-    /** Added to the name while a hint is being written. Such a file is a leftover if nobody is writing it. */
+    /** Appended to the name while a hint file is being written. A crash may leave such a file behind. */
     public static final String TEMPORARY_SUFFIX = ".tmp";
 
     private HintFile() {}
 
-    /** Returns the file name of the hint of a segment. */
     public static String name(long segmentId) {
         return HexFormat.of().toHexDigits(segmentId) + SUFFIX;
     }
 
-    /** Returns the name under which that hint is written. */
+    /** Returns the name that a hint file has while it is being written. */
     public static String temporaryName(long segmentId) {
         return name(segmentId) + TEMPORARY_SUFFIX;
     }

@@ -8,14 +8,14 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * The layout of a hint, and the only class that knows it. Little-endian:
+ * The on-disk layout of a hint file. No other class depends on it. Little-endian:
  *
  * <pre>
  *   Hint --> Header, Block*, Index, Filter
  * </pre>
  *
- * <p>Header: a {@link FileHeader} with magic {@code STAVEHNT}, whose file id is the segment's and whose own 24 bytes
- * are
+ * <p>Header: a {@link FileHeader} with magic {@code STAVEHNT}, the segment id as its file id, and these type-specific
+ * fields:
  *
  * <pre>
  *   36               44               52            56             60
@@ -25,7 +25,7 @@ import java.util.zip.CRC32C;
  *   +----------------+----------------+-------------+--------------+
  * </pre>
  *
- * <p>Block: whole entries, about {@value #USUAL_PAYLOAD} bytes of them, sorted by key.
+ * <p>Block: about {@value #TARGET_PAYLOAD} bytes of whole entries, sorted by key.
  *
  * <pre>
  *   0                4         8                 8 + payload length
@@ -40,23 +40,23 @@ import java.util.zip.CRC32C;
  * <pre>
  *   0          8        12              16           18     19      20
  *   +----------+--------+---------------+------------+------+-------+----------------+-----
- *   | sequence | offset | record length | key length | kind | flags | expiry, 8, if  | key …
- *   | u64      | u32    | u32           | u16        | u8   | u8    | flags say so   |
+ *   | sequence | offset | record length | key length | kind | flags | expiry, u64,   | key …
+ *   | u64      | u32    | u32           | u16        | u8   | u8    | if flagged     |
  *   +----------+--------+---------------+------------+------+-------+----------------+-----
  * </pre>
  *
- * <p>Index: {@link HintIndex}. Filter: the words of a {@link KeyFilter} and their crc. Each crc is the CRC32C of all
- * bytes of its block, index or filter before it, XOR the {@link ChecksumMask} of the place where that starts. Blocks,
- * index and filter each have a magic of their own to seed it, so that in a file that was cut none is taken for another.
+ * <p>Index: see {@link HintIndex}. Filter: the words of a {@link KeyFilter}, then a crc. Each crc is the CRC32C of the
+ * preceding bytes of its block, index or filter, XORed with the {@link ChecksumMask} of that section's offset. Each
+ * section type seeds the mask with its own magic, so one cannot be mistaken for another in a truncated file.
  */
 final class HintFormat {
 
     static final long MAGIC = FileHeader.magic("STAVEHNT");
 
     /**
-     * Versions 1 and 2 have no index, and their entries come in any order. In versions 1 and 3 only one of several keys
-     * with the same fingerprint may be listed, the one that was written last; in 2 and 4 each key is. Versions 5 and 6
-     * are as 3 and 4, but the index has only beginnings of long keys.
+     * Versions 1 and 2 are unsorted and have no index. Versions 1 and 3 may list only the last written of several keys
+     * that share a fingerprint; versions 2 and 4 list every key. Versions 5 and 6 are 3 and 4 with long keys truncated
+     * in the index.
      */
     private static final int FIRST_SORTED_VERSION = 3;
 
@@ -65,20 +65,20 @@ final class HintFormat {
     private static final long FILTER_MAGIC = FileHeader.magic("STAVEFLT");
     private static final long INDEX_MAGIC = FileHeader.magic("STAVEIDX");
 
-    /** Kinds of the record an entry stands for: put, tombstone, blob reference. */
+    /** Record kinds: put, tombstone, blob reference. */
     static final int FIRST_KIND = 1;
 
     static final int TOMBSTONE = 2;
     static final int LAST_KIND = 3;
 
-    /** The only flag an entry keeps of its record: it has an expiry. */
+    /** The only record flag that an entry retains. */
     static final int EXPIRY = 1;
 
     static final int MAX_KEY = 65_535;
 
     static final int CHECKSUM_LENGTH = 4;
 
-    private static final int SEGMENT_LENGTH_OFFSET = FileHeader.OWN_OFFSET;
+    private static final int SEGMENT_LENGTH_OFFSET = FileHeader.FIELDS_OFFSET;
     private static final int SEGMENT_DIGEST_OFFSET = SEGMENT_LENGTH_OFFSET + 8;
     private static final int ENTRY_COUNT_OFFSET = SEGMENT_DIGEST_OFFSET + 8;
     private static final int FILTER_BYTES_OFFSET = ENTRY_COUNT_OFFSET + 4;
@@ -95,22 +95,21 @@ final class HintFormat {
     static final int ENTRY_HEADER_LENGTH = 8 + 4 + 4 + 2 + 1 + 1;
     private static final int EXPIRY_LENGTH = 8;
 
-    /** The longest payload of a block: space for the longest entry. */
+    /** The maximum block payload, which fits the longest entry. */
     static final int MAX_PAYLOAD = ENTRY_HEADER_LENGTH + EXPIRY_LENGTH + MAX_KEY;
 
-    /** What a block holds if its entries are not long: little, for to find one key a whole block is read. */
-    static final int USUAL_PAYLOAD = 4 * 1024;
+    /** The target block payload. It is small because a point lookup reads a whole block. */
+    static final int TARGET_PAYLOAD = 4 * 1024;
 
-    static final int USUAL_BLOCK = BLOCK_HEADER_LENGTH + USUAL_PAYLOAD + CHECKSUM_LENGTH;
+    static final int TARGET_BLOCK = BLOCK_HEADER_LENGTH + TARGET_PAYLOAD + CHECKSUM_LENGTH;
 
-    /** The bytes of the longest block. */
     static final int MAX_BLOCK = BLOCK_HEADER_LENGTH + MAX_PAYLOAD + CHECKSUM_LENGTH;
 
     private HintFormat() {}
 
     // ---- versions
 
-    /** The version that is written: the oldest one that says how the hint is to be read. */
+    /** Returns the version to write: the lowest one that describes the file. */
     static int version(boolean byKeys, boolean shortened) {
         return FIRST_SORTED_VERSION + (byKeys ? 1 : 0) + (shortened ? 2 : 0);
     }
@@ -120,8 +119,8 @@ final class HintFormat {
         return version >= FIRST_SORTED_VERSION;
     }
 
-    /** Whether each key is listed, whatever its fingerprint is. */
-    static boolean isByKeys(int version) {
+    /** Whether every key is listed, even if fingerprints collide. */
+    static boolean listsAllKeys(int version) {
         return version % 2 == 0;
     }
 
@@ -175,7 +174,8 @@ final class HintFormat {
     }
 
     /**
-     * The CRC32C of {@code length} bytes at {@code at}; position and limit are put back. Not for file mappings (I9).
+     * Returns the CRC32C of {@code length} bytes at {@code at}, preserving position and limit. Not for file mappings
+     * (I9).
      */
     static int checksum(ByteBuffer bytes, int at, int length) {
         int position = bytes.position();
@@ -189,17 +189,14 @@ final class HintFormat {
         return (int) crc.getValue();
     }
 
-    /** Seeds the masks of blocks. */
     static long blockSeed(StoreId storeId, long segmentId) {
         return ChecksumMask.seed(MAGIC, storeId, segmentId);
     }
 
-    /** Seeds the mask of the index. */
     static long indexSeed(StoreId storeId, long segmentId) {
         return ChecksumMask.seed(INDEX_MAGIC, storeId, segmentId);
     }
 
-    /** Seeds the mask of the filter. */
     static long filterSeed(StoreId storeId, long segmentId) {
         return ChecksumMask.seed(FILTER_MAGIC, storeId, segmentId);
     }
@@ -256,7 +253,7 @@ final class HintFormat {
         return at + entryLength(flags, 0);
     }
 
-    /** Compares the key of the entry at {@code at}, in an array, with another one. */
+    /** Compares the key of the entry at {@code at} with {@code key}. The block must be backed by an array. */
     static int compareKey(ByteBuffer block, int at, byte[] key) {
         int from = keyPosition(at, flags(block, at));
         return Arrays.compareUnsigned(block.array(), from, from + keyLength(block, at), key, 0, key.length);
@@ -284,8 +281,8 @@ final class HintFormat {
         return at;
     }
 
-    /** Whether an entry can say this about a segment of {@code segmentLength} bytes. */
-    static boolean legal(
+    /** Whether these fields form a valid entry for a segment of {@code segmentLength} bytes. */
+    static boolean isValid(
             int kind, int flags, long sequence, long offset, int recordLength, int keyLength, long segmentLength) {
         boolean shape =
                 kind >= FIRST_KIND && kind <= LAST_KIND && sequence > 0 && keyLength >= 1 && keyLength <= MAX_KEY;

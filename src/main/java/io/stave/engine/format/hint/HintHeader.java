@@ -10,15 +10,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The header of a hint, verified by itself. {@link HintReader#open} checks that it belongs to a certain segment.
+ * The header of a hint file, verified in isolation. {@link HintReader#open} also checks it against the segment.
  *
- * @param version the version of the format
- * @param storeId the store it was made for
- * @param segmentId the segment it was made for
- * @param segmentLength the length of that segment when it was sealed, in bytes
- * @param segmentDigest its digest
+ * @param version the format version
+ * @param storeId the store of the described segment
+ * @param segmentId the id of the described segment
+ * @param segmentLength the segment's sealed length in bytes
+ * @param segmentDigest the segment's digest
  * @param entries the number of entries
- * @param filterBytes the length of the filter in bytes
+ * @param filterBytes the filter length in bytes
  */
 public record HintHeader(
         int version,
@@ -30,9 +30,9 @@ public record HintHeader(
         long filterBytes) {
 
     /**
-     * Reads the header of the hint of that name.
+     * Reads the header of the named hint file.
      *
-     * @throws BadHintException if there is none or it does not verify
+     * @throws BadHintException if the file is missing or the header is corrupt
      */
     public static HintHeader read(StoreDirectory directory, String name) throws BadHintException {
         try (ReadableFile file = directory.open(name)) {

@@ -5,8 +5,8 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Tells which keys are in which block of a sorted hint, and is the only class that knows its layout. The blocks form
- * one or more runs of sorted entries. Each run has a fence for each of its blocks, and one behind the last:
+ * The block index of a sorted hint file, and its on-disk layout. The blocks form one or more sorted runs. Each run has
+ * one fence per block, plus a final fence:
  *
  * <pre>
  *   Index --> Run*, length u32, crc u32
@@ -14,32 +14,32 @@ import java.util.Arrays;
  *   Fence --> offset u32, key length u16, key
  * </pre>
  *
- * <p>The first fence of a run has its first key, the last fence its last key. Any other has the shortest beginning of
- * its block's first key that is larger than the last key of the block before.
+ * <p>A run's first and last fences hold its first and last keys. Every other fence holds the shortest prefix of its
+ * block's first key that is greater than the previous block's last key.
  *
- * <p>Of each such key only the first {@value #MOST_KEY} bytes are written, and kept in memory of what older releases
- * have written: with whole keys the index could be as long as all keys together. Where fences are equal therefore, only
- * the blocks tell which of them has a key. Immutable.
+ * <p>Fence keys are truncated to {@value #MAX_FENCE_KEY} bytes, both when written and when loaded from files of older
+ * releases. Otherwise the index could be as large as all keys together. Where truncated fences are equal, a lookup must
+ * read the blocks. Immutable.
  */
 final class HintIndex {
 
-    /** Behind the runs: their length in bytes, and the checksum of both. */
+    /** The trailer after the runs: their length, and a checksum over the runs and that length. */
     static final int TAIL_LENGTH = 4 + 4;
 
-    /** The most bytes of a key in a fence. */
-    static final int MOST_KEY = 256;
+    /** The maximum key length in a fence. */
+    static final int MAX_FENCE_KEY = 256;
 
     private static final int FENCE_LENGTH = 4 + 2;
 
     /** The longest fence that any release writes. */
     static final int MAX_FENCE = FENCE_LENGTH + HintFormat.MAX_KEY;
 
-    /** The fences, one after the other. */
+    /** The concatenated fences. */
     private final ByteBuffer bytes;
 
     /**
-     * Where each fence begins. Below, the number of the first fence of each run, and behind the last run the number of
-     * all fences.
+     * The position of each fence. {@code firstFences} has the number of each run's first fence, followed by the total
+     * fence count.
      */
     private final int[] fences;
 
@@ -55,7 +55,7 @@ final class HintIndex {
         return ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /** Returns a buffer with the same bytes and space for {@code length} more. */
+    /** Returns a buffer with the same content and room for {@code length} more bytes. */
     private static ByteBuffer reserve(ByteBuffer bytes, int length) {
         return bytes.remaining() >= length
                 ? bytes
@@ -76,37 +76,37 @@ final class HintIndex {
             bytes = reserve(bytes, 4).putInt(0);
         }
 
-        /** The next block of the run begins at {@code offset}. */
+        /** Adds the fence for a block that starts at {@code offset}. */
         void block(long offset, ByteBuffer key, int keyPosition, int keyLength) {
             fence(offset, key, keyPosition, keyLength);
             bytes.putInt(run, ++blocks);
         }
 
-        /** The run ends at {@code offset}, with this key. */
+        /** Adds the run's final fence, with its end offset and last key. */
         void endRun(long offset, ByteBuffer key, int keyPosition, int keyLength) {
             fence(offset, key, keyPosition, keyLength);
         }
 
         private void fence(long offset, ByteBuffer key, int keyPosition, int keyLength) {
-            int kept = Math.min(keyLength, MOST_KEY);
+            int kept = Math.min(keyLength, MAX_FENCE_KEY);
             shortened |= kept < keyLength;
             bytes = reserve(bytes, FENCE_LENGTH + kept).putInt((int) offset).putShort((short) kept);
             bytes.put(bytes.position(), key, keyPosition, kept).position(bytes.position() + kept);
         }
 
-        /** Whether a key was too long for its fence. */
+        /** Whether any fence key was truncated. */
         boolean isShortened() {
             return shortened;
         }
 
-        /** The whole index, from position to limit, but for its checksum. */
+        /** Returns the encoded index, with the checksum left blank. */
         ByteBuffer finish() {
             int length = bytes.position();
             return reserve(bytes, TAIL_LENGTH).putInt(length).putInt(0).flip();
         }
     }
 
-    /** Takes the runs of an index as they are read, piece by piece. */
+    /** Parses the runs of an index incrementally. */
     static final class Parser {
         private ByteBuffer bytes = allocate(1 << 10);
         private int[] fences = new int[16];
@@ -114,10 +114,10 @@ final class HintIndex {
         private int fence;
         private int run;
 
-        /** How many fences of the present run are still to come. */
+        /** Fences remaining in the current run. */
         private long left;
 
-        /** Takes all that is whole from the position on; returns false if it makes no sense. */
+        /** Consumes every complete item in the buffer. Returns false if the data is malformed. */
         boolean take(ByteBuffer runs) {
             while (true) {
                 if (left > 0) {
@@ -141,7 +141,7 @@ final class HintIndex {
         private void takeFence(ByteBuffer runs) {
             int at = runs.position();
             int keyLength = keyLength(runs, at);
-            int kept = Math.min(keyLength, MOST_KEY);
+            int kept = Math.min(keyLength, MAX_FENCE_KEY);
             if (fence == fences.length) {
                 fences = Arrays.copyOf(fences, 2 * fence);
             }
@@ -157,7 +157,7 @@ final class HintIndex {
             }
         }
 
-        /** Whether the last run is whole. */
+        /** Whether the last run is complete. */
         boolean isComplete() {
             return left == 0;
         }
@@ -174,46 +174,48 @@ final class HintIndex {
         return Short.toUnsignedInt(runs.getShort(fence + 4));
     }
 
-    /** The memory it takes, in bytes. */
+    /** The memory footprint in bytes. */
     int length() {
         return bytes.capacity() + Integer.BYTES * (fences.length + firstFences.length);
     }
 
-    /** How many runs there are. */
     int runs() {
         return firstFences.length - 1;
     }
 
-    /** The number of the first fence of a run; {@code firstFence(run + 1) - 1} is that of the last one. */
+    /** The number of a run's first fence. Its last fence is {@code firstFence(run + 1) - 1}. */
     int firstFence(int run) {
         return firstFences[run];
     }
 
-    /** Where the block of a fence begins, or the run ends. */
+    /** The start offset of a fence's block, or the end of the run for a final fence. */
     long offset(int fence) {
         return Integer.toUnsignedLong(bytes.getInt(fences[fence]));
     }
 
-    /** Compares the key of a fence with as much of another one as a fence would have of it. */
+    /** Compares a fence key with {@code key} truncated to the maximum fence length. */
     int compare(int fence, byte[] key) {
         int at = fences[fence] + FENCE_LENGTH;
         int end = at + keyLength(bytes, fences[fence]);
-        return Arrays.compareUnsigned(bytes.array(), at, end, key, 0, Math.min(key.length, MOST_KEY));
+        return Arrays.compareUnsigned(bytes.array(), at, end, key, 0, Math.min(key.length, MAX_FENCE_KEY));
     }
 
-    /** Whether keys that begin like this one may lie on both sides of the fence, which has no more of them. */
-    boolean isUnsure(int fence, byte[] key) {
-        return key.length >= MOST_KEY && compare(fence, key) == 0;
+    /** Whether the fence equals the truncated key, so that the key could be on either side of it. */
+    boolean isAmbiguous(int fence, byte[] key) {
+        return key.length >= MAX_FENCE_KEY && compare(fence, key) == 0;
     }
 
     /**
-     * The last of the fences from {@code first} to {@code last} whose key is not larger than {@code key}, or the first.
+     * Returns the last fence in [{@code first}, {@code last}] that is at most {@code key}, or {@code first} if none is.
      */
     int find(int first, int last, byte[] key) {
         return find(first, last, key, 0);
     }
 
-    /** The last of the fences from {@code first} to {@code last} whose key is surely smaller, or the first. */
+    /**
+     * Returns the last fence in [{@code first}, {@code last}] that is definitely less than {@code key}, or
+     * {@code first} if none is.
+     */
     int findSmaller(int first, int last, byte[] key) {
         return find(first, last, key, -1);
     }

@@ -65,16 +65,16 @@ public final class HintLookup {
         }
     }
 
-    /** The reader, for what the header says. */
+    /** The reader, which exposes the header fields. */
     public HintReader reader() {
         return reader;
     }
 
     /**
-     * Returns the entry of a key, or null if the segment has none.
+     * Returns the entry for a key, or null if the segment has none.
      *
-     * @param probe of the high 64 bits of the key's fingerprint
-     * @throws BadHintException if a part of the hint that is needed does not verify
+     * @param probe the filter probe for the high 64 bits of the key's fingerprint
+     * @throws BadHintException if a required part of the hint file is corrupt
      */
     public @Nullable HintCursor find(KeyFilter.Probe probe, byte[] key) throws BadHintException {
         KeyFilter known = filter;

@@ -16,16 +16,13 @@ import java.nio.file.NoSuchFileException;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a hint and trusts only what is verified: first that it belongs to the segment, then each block before its
- * entries are used. Not thread-safe.
- */
+/** Reads a hint file, verifying first that it matches its segment and then each block before use. Not thread-safe. */
 public final class HintReader implements AutoCloseable {
 
-    /** The bytes of an index that are read at a time: more than the longest fence. */
-    private static final int INDEX_PIECE = 2 * HintIndex.MAX_FENCE;
+    /** The read size for the index, which exceeds the longest fence. */
+    private static final int INDEX_READ_SIZE = 2 * HintIndex.MAX_FENCE;
 
-    private static final PerThread<ByteBuffer> LOOKUP_BLOCK = new PerThread<>(() -> allocate(HintFormat.USUAL_BLOCK));
+    private static final PerThread<ByteBuffer> LOOKUP_BLOCK = new PerThread<>(() -> allocate(HintFormat.TARGET_BLOCK));
 
     private final ReadableFile file;
     private final StoreId storeId;
@@ -51,11 +48,11 @@ public final class HintReader implements AutoCloseable {
     }
 
     /**
-     * Opens the hint of a sealed segment and verifies that it belongs to exactly that segment.
+     * Opens the hint file of a sealed segment and verifies that it describes exactly that segment.
      *
-     * @param segmentLength the length of the segment, from the MANIFEST
-     * @param segmentDigest its digest, likewise
-     * @throws BadHintException if there is none, it belongs to something else, or it cannot be read
+     * @param segmentLength the segment's length according to the MANIFEST
+     * @param segmentDigest the segment's digest according to the MANIFEST
+     * @throws BadHintException if the file is missing, unreadable, or describes another segment
      */
     public static HintReader open(
             StoreDirectory directory, StoreId storeId, long segmentId, long segmentLength, long segmentDigest)
@@ -64,11 +61,11 @@ public final class HintReader implements AutoCloseable {
     }
 
     /**
-     * Opens a hint of any name and verifies it by its own header, whatever segment it belongs to.
+     * Opens a hint file by name, checking it only against its own header.
      *
-     * @throws BadHintException if it does not verify, or cannot be read
+     * @throws BadHintException if it is corrupt or unreadable
      */
-    public static HintReader openAlone(StoreDirectory directory, String name) throws BadHintException {
+    public static HintReader openStandalone(StoreDirectory directory, String name) throws BadHintException {
         HintHeader header = HintHeader.read(directory, name);
         return open(
                 directory, name, header.storeId(), header.segmentId(), header.segmentLength(), header.segmentDigest());
@@ -111,21 +108,22 @@ public final class HintReader implements AutoCloseable {
                 throw new BadHintException(
                         name,
                         String.format(
-                                "it describes a segment of %d bytes with digest %016x, and this one has %d and %016x",
+                                "it describes a segment of %d bytes with digest %016x, but the segment has %d bytes and digest %016x",
                                 foundLength, foundDigest, segmentLength, segmentDigest),
-                        FileHeader.OWN_OFFSET,
+                        FileHeader.FIELDS_OFFSET,
                         String.format("a segment of %d bytes with digest %016x", segmentLength, segmentDigest),
                         String.format("one of %d bytes with digest %016x", foundLength, foundDigest));
             }
             long filterBytes = HintFormat.filterBytes(header);
             long filterOffset = file.length() - filterBytes - HintFormat.CHECKSUM_LENGTH;
-            if (!KeyFilter.legalLength(filterBytes) || filterOffset < FileHeader.LENGTH) {
-                String impossible = "a filter of " + filterBytes + " bytes cannot be in a file of " + file.length();
+            if (!KeyFilter.isValidLength(filterBytes) || filterOffset < FileHeader.LENGTH) {
+                String impossible =
+                        "a filter of " + filterBytes + " bytes is invalid in a file of " + file.length() + " bytes";
                 throw new BadHintException(
                         name,
                         impossible,
                         file.length(),
-                        "a filter of " + filterBytes + " bytes behind the blocks",
+                        "a filter of " + filterBytes + " bytes after the blocks",
                         "the end of the file");
             }
             long blocksEnd =
@@ -139,8 +137,8 @@ public final class HintReader implements AutoCloseable {
     }
 
     /**
-     * Returns where the index begins that ends at {@code end}. The length that it reads for this is not verified yet;
-     * with a wrong one the blocks would not verify.
+     * Returns the start offset of the index that ends at {@code end}. The stored length is not yet verified, but a
+     * wrong one would make block verification fail.
      */
     private static long indexOffset(ReadableFile file, long end) throws IOException, BadHintException {
         long tail = end - HintIndex.TAIL_LENGTH;
@@ -151,7 +149,7 @@ public final class HintReader implements AutoCloseable {
         if (offset < FileHeader.LENGTH) {
             throw new BadHintException(
                     file.name(),
-                    "its index is longer than all there is before it",
+                    "its index length exceeds the file",
                     tail,
                     "the length of an index",
                     "one that is too large");
@@ -160,31 +158,31 @@ public final class HintReader implements AutoCloseable {
     }
 
     /**
-     * Whether the hint certainly lists each key of the segment, even if two share a fingerprint.
+     * Whether the hint file is guaranteed to list every key in the segment, even if fingerprints collide.
      *
-     * @param mostRecords the most records that the segment can have
+     * @param mostRecords an upper bound on the segment's record count
      */
     public boolean listsAllKeys(long mostRecords) {
-        return HintFormat.isByKeys(version) || entries >= mostRecords;
+        return HintFormat.listsAllKeys(version) || entries >= mostRecords;
     }
 
-    /** The number of entries: one for each key in the segment. */
+    /** The number of entries, one per key in the segment. */
     public long entries() {
         return entries;
     }
 
     /**
-     * Shows all entries. The whole file is verified before the first entry is shown, so a visitor gets all or none.
-     * This costs a second pass over a file that is then in the page cache.
+     * Visits all entries, or none: every block is verified before the first entry is visited. The second pass reads
+     * from the page cache.
      *
-     * @throws BadHintException if anything does not verify; then no entry was shown, unless the file changed between
+     * @throws BadHintException if a block is corrupt. No entry has been visited then, unless the file changed between
      *     the passes
      */
     public void read(HintVisitor visitor) throws BadHintException {
         read(new FileWindow(), visitor);
     }
 
-    /** Does the same with the caller's window, to save an allocation for each hint. */
+    /** Like {@link #read(HintVisitor)}, but reuses the caller's window. */
     public void read(FileWindow window, HintVisitor visitor) throws BadHintException {
         try {
             open(window);
@@ -197,7 +195,7 @@ public final class HintReader implements AutoCloseable {
         }
     }
 
-    /** Shows all entries too, but verifies each block only before its own: it may have shown some when it throws. */
+    /** Visits all entries in a single pass, so some may have been visited when it throws. */
     void readOnce(FileWindow window, HintVisitor visitor) throws BadHintException {
         try {
             open(window);
@@ -210,22 +208,22 @@ public final class HintReader implements AutoCloseable {
     }
 
     /**
-     * Begins a walk over the entries whose records lie at {@code from} or behind; it must end before this reader is
-     * closed.
+     * Returns an iterator over the entries for records at or after offset {@code from}. It is valid until this reader
+     * is closed.
      */
     public HintWalk walk(long from) {
         return new HintWalk(this, FileHeader.LENGTH, from);
     }
 
-    /** About how many bytes {@link #walk(long)} reads for all entries: those of the file once for each slice. */
+    /** Estimates the bytes read by a full {@link #walk(long)}, which reads the file once per slice. */
     public long walkedBytes() {
-        return isSorted() ? blocksEnd * (1 + blocksEnd / HintSorter.MOST) : blocksEnd;
+        return isSorted() ? blocksEnd * (1 + blocksEnd / HintSorter.MAX_BYTES) : blocksEnd;
     }
 
     /**
-     * Returns the index of the blocks, or null if the entries are not sorted and there is none.
+     * Returns the block index, or null for an unsorted hint file.
      *
-     * @throws BadHintException if it does not verify
+     * @throws BadHintException if the index is corrupt
      */
     @Nullable
     HintIndex index() throws BadHintException {
@@ -236,7 +234,7 @@ public final class HintReader implements AutoCloseable {
         HintIndex.Parser parser = new HintIndex.Parser();
         boolean sensible = true;
         CRC32C crc = new CRC32C();
-        ByteBuffer piece = allocate((int) Math.min(runsEnd - blocksEnd, INDEX_PIECE));
+        ByteBuffer piece = allocate((int) Math.min(runsEnd - blocksEnd, INDEX_READ_SIZE));
         for (long at = blocksEnd; at < runsEnd; ) {
             int begin = piece.position();
             int length = (int) Math.min(piece.remaining(), runsEnd - at);
@@ -252,16 +250,16 @@ public final class HintReader implements AutoCloseable {
         int mask = ChecksumMask.at(HintFormat.indexSeed(storeId, segmentId), blocksEnd);
         verify("the index", blocksEnd, tail.getInt(lengthLength), (int) crc.getValue() ^ mask);
         if (!sensible || piece.position() > 0 || !parser.isComplete()) {
-            throw bad("the index at offset " + blocksEnd + " makes no sense");
+            throw bad("the index at offset " + blocksEnd + " is malformed");
         }
         return parser.finish();
     }
 
     /**
-     * Reads and verifies a block that the index names. Thread-safe.
+     * Reads and verifies a block located through the index. Thread-safe.
      *
-     * @param into the buffer to read into, if it is long enough
-     * @throws BadHintException if the block does not verify
+     * @param into the buffer to use, if it is large enough
+     * @throws BadHintException if the block is corrupt
      */
     HintBlock readBlock(long at, int length, ByteBuffer into) throws BadHintException {
         HintBlock read = HintBlock.of(at, verifiedBlock(at, length, into), this);
@@ -271,7 +269,7 @@ public final class HintReader implements AutoCloseable {
         return read;
     }
 
-    /** Returns a copy of the entry of a key in a block that the index names, or null. Thread-safe. */
+    /** Returns a copy of a key's entry from a block located through the index, or null. Thread-safe. */
     @Nullable
     HintCursor findInBlock(long at, int length, byte[] key) throws BadHintException {
         ByteBuffer block = verifiedBlock(at, length, LOOKUP_BLOCK.get());
@@ -280,7 +278,7 @@ public final class HintReader implements AutoCloseable {
         if (entry == end) {
             return null;
         }
-        int entryLength = legalEntry(block, entry, end);
+        int entryLength = validEntryLength(block, entry, end);
         if (entryLength == 0) {
             throw badBlock(at, "has an invalid entry");
         }
@@ -292,7 +290,7 @@ public final class HintReader implements AutoCloseable {
     private ByteBuffer verifiedBlock(long at, int length, ByteBuffer into) throws BadHintException {
         int payload = length - HintFormat.BLOCK_HEADER_LENGTH - HintFormat.CHECKSUM_LENGTH;
         if (payload < 1 || length > HintFormat.MAX_BLOCK) {
-            throw badBlock(at, "has " + length + " bytes by the index");
+            throw badBlock(at, "has " + length + " bytes according to the index");
         }
         ByteBuffer block =
                 into.capacity() < length ? allocate(length) : into.clear().limit(length);
@@ -305,9 +303,9 @@ public final class HintReader implements AutoCloseable {
     }
 
     /**
-     * Returns the filter over the keys of the segment; reads no entry.
+     * Reads the Bloom filter, without reading any entries.
      *
-     * @throws BadHintException if it does not verify
+     * @throws BadHintException if the filter is corrupt
      */
     public KeyFilter filter() throws BadHintException {
         ByteBuffer words = allocate(filterBytes);
@@ -321,7 +319,7 @@ public final class HintReader implements AutoCloseable {
         return new KeyFilter(mapping.slice((int) filterOffset, filterBytes));
     }
 
-    /** Reads and verifies the filter, in pieces if {@code buffer} is shorter. */
+    /** Reads and verifies the filter, in chunks if it does not fit in {@code buffer}. */
     private void readFilter(ByteBuffer buffer) throws BadHintException {
         CRC32C crc = new CRC32C();
         for (int done = 0; done < filterBytes; done += buffer.limit()) {
@@ -334,11 +332,11 @@ public final class HintReader implements AutoCloseable {
         verify("the filter", filterOffset, stored, (int) crc.getValue() ^ mask);
     }
 
-    /** Whether the index and the filter verify, which {@link #read} does not need. */
+    /** Whether the index and the filter are intact. {@link #read} checks neither. */
     public boolean indexAndFilterVerify() {
         try {
             HintIndex unused = index();
-            readFilter(allocate(Math.min(filterBytes, INDEX_PIECE)));
+            readFilter(allocate(Math.min(filterBytes, INDEX_READ_SIZE)));
             return true;
         } catch (BadHintException e) {
             return false;
@@ -362,7 +360,7 @@ public final class HintReader implements AutoCloseable {
             throw new BadHintException(file.name(), "it cannot be read", e);
         }
         if (bytes.hasRemaining()) {
-            throw new BadHintException(file.name(), "it became shorter while it was read");
+            throw new BadHintException(file.name(), "it was truncated during the read");
         }
     }
 
@@ -381,12 +379,11 @@ public final class HintReader implements AutoCloseable {
         checkCount(seen);
     }
 
-    /** Lets a window see all blocks. */
+    /** Opens a window over the blocks. */
     void open(FileWindow window) {
         window.open(file, blocksEnd);
     }
 
-    /** Where the blocks end. */
     long blocksEnd() {
         return blocksEnd;
     }
@@ -395,7 +392,7 @@ public final class HintReader implements AutoCloseable {
         return segmentLength;
     }
 
-    /** Whether the entries are in the order of their keys, and not in that of the segment. */
+    /** Whether the entries are in key order instead of segment order. */
     boolean isSorted() {
         return HintFormat.isSorted(version);
     }
@@ -413,7 +410,7 @@ public final class HintReader implements AutoCloseable {
                 file.name(), "the block at offset " + at + " " + how, at, "a block of entries", "one that " + how);
     }
 
-    /** Fails unless the blocks have as many entries as the header says. */
+    /** Throws unless the entry count matches the header. */
     void checkCount(long seen) throws BadHintException {
         if (seen != entries) {
             throw new BadHintException(
@@ -425,12 +422,12 @@ public final class HintReader implements AutoCloseable {
         }
     }
 
-    /** Returns the payload length of the block at {@code at}, which is in the window and has been verified. */
+    /** Loads and verifies the block at {@code at}, and returns its payload length. */
     int verifiedPayload(FileWindow window, long at) throws IOException, BadHintException {
         if (!window.load(at, HintFormat.BLOCK_HEADER_LENGTH)) {
             throw badBlock(at, "is cut off");
         }
-        // Until the checksum verifies this length only chooses the bytes to check, and it is bounded first.
+        // The length is untrusted until the checksum passes, so bound it first.
         int payload = HintFormat.payloadLength(window.buffer(), window.position(at));
         if (payload <= 0 || payload > HintFormat.MAX_PAYLOAD) {
             throw badBlock(at, "claims " + payload + " bytes");
@@ -473,14 +470,14 @@ public final class HintReader implements AutoCloseable {
         int at = block + HintFormat.BLOCK_HEADER_LENGTH;
         int end = at + payload;
         for (int i = 0; i < count; i++) {
-            int length = legalEntry(buffer, at, end);
+            int length = validEntryLength(buffer, at, end);
             if (length == 0) {
                 throw new BadHintException(
                         file.name(),
-                        "entry " + i + " of the block at offset " + blockOffset + " makes no sense",
+                        "entry " + i + " of the block at offset " + blockOffset + " is malformed",
                         blockOffset,
-                        "entries that can be",
-                        "entry " + i + ", which cannot");
+                        "valid entries",
+                        "invalid entry " + i);
             }
             if (visitor != null) {
                 cursor.set(buffer, at);
@@ -493,15 +490,15 @@ public final class HintReader implements AutoCloseable {
         }
     }
 
-    /** Returns the length of the entry at {@code at}, or 0 if it makes no sense. */
-    int legalEntry(ByteBuffer buffer, int at, int end) {
+    /** Returns the length of the entry at {@code at}, or 0 if it is malformed. */
+    int validEntryLength(ByteBuffer buffer, int at, int end) {
         if (end - at < HintFormat.ENTRY_HEADER_LENGTH) {
             return 0;
         }
         int flags = HintFormat.flags(buffer, at);
         int keyLength = HintFormat.keyLength(buffer, at);
         int length = HintFormat.entryLength(flags, keyLength);
-        boolean legal = HintFormat.legal(
+        boolean legal = HintFormat.isValid(
                 HintFormat.kind(buffer, at),
                 flags,
                 HintFormat.sequence(buffer, at),
@@ -512,13 +509,12 @@ public final class HintReader implements AutoCloseable {
         return legal && length <= end - at ? length : 0;
     }
 
-    /** Closes the file. */
     @Override
     public void close() {
         close(file);
     }
 
-    /** Ignores a failure, because the file was only read. */
+    /** A failure is only logged, since the file was not written. */
     private static void close(ReadableFile file) {
         try {
             file.close();

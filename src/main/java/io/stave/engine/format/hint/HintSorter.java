@@ -6,43 +6,36 @@ import java.util.Arrays;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Sorts the entries of hints by the unsigned bytes of their keys, as many as fit into {@link #MOST} bytes.
+ * Sorts up to {@link #MAX_BYTES} bytes of hint entries by key, in unsigned byte order.
  *
- * <p>A multikey quicksort: it compares seven bytes of the keys at a time, stored beside the positions of the entries,
- * and the next seven only if these are equal. Not thread-safe.
+ * <p>This is a multikey quicksort. It compares seven key bytes at a time, cached in an array parallel to the entry
+ * positions, and loads the next seven only on a tie. Not thread-safe.
  */
 public final class HintSorter {
 
-    /**
-     * The memory for entries, their places, and what is compared, in bytes: 16 MiB, or less in a heap that could not
-     * give several times as much in one piece.
-     */
-    public static final int MOST =
+    /** The memory budget for entries, positions and sort words: 16 MiB, or less in a small heap. */
+    public static final int MAX_BYTES =
             (int) Math.min(HintSorter.MAX_RUN, Runtime.getRuntime().maxMemory() / 16);
 
-    /** {@link #MOST} in any but a small heap. */
+    /** The value of {@link #MAX_BYTES} unless the heap is small. */
     public static final int MAX_RUN = 16 << 20;
 
-    /** The memory that sorting takes for each entry, in addition to the entry itself. */
+    /** The sorting overhead per entry, in bytes. */
     public static final int PER_ENTRY = Integer.BYTES + Long.BYTES;
 
-    /**
-     * Bytes of a key that are compared at a time. The lowest byte of the word is their number, or one more if the key
-     * goes on.
-     */
+    /** Key bytes per sort word. The word's low byte holds their count, plus one if the key continues. */
     private static final int STEP = Long.BYTES - 1;
 
-    private static final int FEW = 12;
+    private static final int INSERTION_SORT_THRESHOLD = 12;
 
     private ByteBuffer entries = allocate(1 << 12);
-    private int[] places = new int[64];
+    private int[] positions = new int[64];
     private long[] words = new long[64];
     private int end;
     private int count;
     private long random = ThreadLocalRandom.current().nextLong();
     private final HintCursor cursor = new HintCursor();
 
-    /** Without an entry; it takes memory as entries come. */
     public HintSorter() {}
 
     private static ByteBuffer allocate(int bytes) {
@@ -50,9 +43,9 @@ public final class HintSorter {
     }
 
     /**
-     * Adds an entry; the parameters are those of {@link HintWriter#add}.
+     * Adds an entry. See {@link HintWriter#add} for the parameters.
      *
-     * @return false if there is no space for it; {@link #clear} makes some
+     * @return false if the sorter is full and must be {@linkplain #clear cleared}
      */
     public boolean add(
             int kind,
@@ -74,96 +67,95 @@ public final class HintSorter {
             HintFormat.putExpiry(entries, end, expiry);
         }
         entries.put(HintFormat.keyPosition(end, kept), key, keyPosition, keyLength);
-        places[count++] = end;
+        positions[count++] = end;
         end += length;
         return true;
     }
 
-    /** Adds a copy of an entry; returns false as the other one. */
+    /** Adds a copy of an entry. Returns false if the sorter is full. */
     public boolean add(HintCursor entry) {
         int length = HintFormat.entryLength(entry.flags(), entry.keyLength());
         if (!reserve(length)) {
             return false;
         }
         entries.put(end, entry.buffer(), entry.position(), length);
-        places[count++] = end;
+        positions[count++] = end;
         end += length;
         return true;
     }
 
     private boolean reserve(int length) {
-        if (end + length + (count + 1L) * PER_ENTRY + Long.BYTES > MOST) {
+        if (end + length + (count + 1L) * PER_ENTRY + Long.BYTES > MAX_BYTES) {
             return false;
         }
         grow(length);
         return true;
     }
 
-    /** Words are read eight bytes at a time, so there is always that much behind the last key. */
+    /** Keeps eight spare bytes after the last key, because words are loaded eight bytes at a time. */
     private void grow(int length) {
         int wanted = end + length + Long.BYTES;
         if (wanted > entries.capacity()) {
-            entries = allocate(Math.max(wanted, Math.min(MOST, 2 * entries.capacity())))
+            entries = allocate(Math.max(wanted, Math.min(MAX_BYTES, 2 * entries.capacity())))
                     .put(0, entries, 0, end);
         }
-        if (count == places.length) {
-            places = Arrays.copyOf(places, 2 * count);
+        if (count == positions.length) {
+            positions = Arrays.copyOf(positions, 2 * count);
         }
     }
 
-    /** How many entries there are. */
     public int count() {
         return count;
     }
 
-    /** Sorts the entries by key; entries of one key stay in the order in which they were added. */
+    /** Sorts the entries by key. The sort is stable. */
     public void sort() {
         if (words.length < count) {
-            words = new long[places.length];
+            words = new long[positions.length];
         }
-        int common = common();
+        int common = commonPrefixLength();
         load(0, count, common);
         sort(0, count, common);
     }
 
-    /** Returns how many bytes all keys have in common at the beginning; these need not be compared. */
-    private int common() {
-        int common = count == 0 ? 0 : HintFormat.keyLength(entries, places[0]);
+    /** Returns the length of the prefix shared by all keys, which comparisons can skip. */
+    private int commonPrefixLength() {
+        int common = count == 0 ? 0 : HintFormat.keyLength(entries, positions[0]);
         byte[] bytes = entries.array();
-        int first = count == 0 ? 0 : keyAt(places[0]);
+        int first = count == 0 ? 0 : keyAt(positions[0]);
         for (int i = 1; i < count && common > 0; i++) {
-            int at = keyAt(places[i]);
-            int most = Math.min(common, HintFormat.keyLength(entries, places[i]));
+            int at = keyAt(positions[i]);
+            int most = Math.min(common, HintFormat.keyLength(entries, positions[i]));
             int differs = Arrays.mismatch(bytes, first, first + most, bytes, at, at + most);
             common = differs < 0 ? most : differs;
         }
         return common;
     }
 
-    /** Puts the entries in the order of their records in the segment. */
+    /** Sorts the entries by record offset. */
     void sortByOffset() {
         if (words.length < count) {
-            words = new long[places.length];
+            words = new long[positions.length];
         }
         for (int i = 0; i < count; i++) {
-            words[i] = (long) HintFormat.offset(entries, places[i]) << Integer.SIZE | places[i];
+            words[i] = (long) HintFormat.offset(entries, positions[i]) << Integer.SIZE | positions[i];
         }
         Arrays.sort(words, 0, count);
         for (int i = 0; i < count; i++) {
-            places[i] = (int) words[i];
+            positions[i] = (int) words[i];
         }
     }
 
-    /** Drops the entries of records from an offset on; only as long as nothing was sorted. */
+    /** Drops the entries for records at or after {@code offset}. Valid only before sorting. */
     void dropFrom(long offset) {
         int kept = 0;
         int keptEnd = 0;
         for (int i = 0; i < count; i++) {
-            int place = places[i];
+            int place = positions[i];
             if (Integer.toUnsignedLong(HintFormat.offset(entries, place)) < offset) {
                 int length = length(i);
                 entries.put(keptEnd, entries, place, length);
-                places[kept++] = keptEnd;
+                positions[kept++] = keptEnd;
                 keptEnd += length;
             }
         }
@@ -171,21 +163,24 @@ public final class HintSorter {
         end = keptEnd;
     }
 
-    /** The bytes of the entry at an index. */
+    /** The encoded length of an entry. */
     int length(int index) {
-        int place = places[index];
+        int place = positions[index];
         return HintFormat.entryLength(HintFormat.flags(entries, place), HintFormat.keyLength(entries, place));
     }
 
-    /** How many bytes of its key it takes to tell the entry at an index, but not the first, from the one before. */
+    /**
+     * Returns the length of the shortest key prefix that distinguishes an entry from its predecessor. The index must be
+     * positive.
+     */
     int separator(int index) {
-        int place = keyAt(places[index]);
-        int before = keyAt(places[index - 1]);
-        int length = HintFormat.keyLength(entries, places[index]);
+        int place = keyAt(positions[index]);
+        int before = keyAt(positions[index - 1]);
+        int length = HintFormat.keyLength(entries, positions[index]);
         int same = Arrays.mismatch(
                 entries.array(),
                 before,
-                before + HintFormat.keyLength(entries, places[index - 1]),
+                before + HintFormat.keyLength(entries, positions[index - 1]),
                 entries.array(),
                 place,
                 place + length);
@@ -196,24 +191,24 @@ public final class HintSorter {
         return HintFormat.keyPosition(place, HintFormat.flags(entries, place));
     }
 
-    /** The entry at an index; the same object stands for each in turn. */
+    /** Returns a shared cursor positioned at an entry. */
     public HintCursor entry(int index) {
-        cursor.set(entries, places[index]);
+        cursor.set(entries, positions[index]);
         return cursor;
     }
 
-    /** Whether the next entry in order has the same key; what {@link #entry} gave stays as it is. */
+    /** Whether the next entry has the same key. Does not move the cursor returned by {@link #entry}. */
     public boolean isRepeated(int index) {
-        return index + 1 < count && compare(places[index], places[index + 1], 0) == 0;
+        return index + 1 < count && compare(positions[index], positions[index + 1], 0) == 0;
     }
 
-    /** Forgets all entries and keeps the memory. */
+    /** Removes all entries but keeps the memory. */
     public void clear() {
         end = 0;
         count = 0;
     }
 
-    /** Returns the bytes of a key from {@code depth} on, as a number that compares as the keys do. */
+    /** Packs the key bytes at {@code depth} into a long that sorts like the key. */
     private long word(int place, int depth) {
         int left = HintFormat.keyLength(entries, place) - depth;
         if (left <= 0) {
@@ -224,23 +219,26 @@ public final class HintSorter {
         return (next | Math.min(left, STEP + 1)) ^ Long.MIN_VALUE;
     }
 
-    /** Whether the keys with this word end within it. */
+    /** Whether the key ends within this word. */
     private static boolean ends(long word) {
         return (word & 0xFF) <= STEP;
     }
 
     private void load(int from, int to, int depth) {
         for (int i = from; i < to; i++) {
-            words[i] = word(places[i], depth);
+            words[i] = word(positions[i], depth);
         }
     }
 
-    /** Sorts a range of entries whose keys are equal up to {@code depth}, and whose words are loaded from there. */
+    /**
+     * Sorts a range of entries that share their first {@code depth} key bytes. Their words must be loaded for that
+     * depth.
+     */
     private void sort(int from, int to, int depth) {
         int low = from;
         int high = to;
         int at = depth;
-        while (high - low > FEW) {
+        while (high - low > INSERTION_SORT_THRESHOLD) {
             long pivot = pivot(low, high);
             int less = low;
             int more = high;
@@ -254,13 +252,13 @@ public final class HintSorter {
                 }
             }
             int equal = more - less;
-            // The loop goes on with the largest of the three parts. The others have at most half of the entries, so the
-            // recursion is no deeper than the logarithm of their number.
+            // Loop on the largest of the three partitions and recurse into the others, which bounds the recursion depth
+            // to log n.
             if (equal >= less - low && equal >= high - more) {
                 sort(low, less, at);
                 sort(more, high, at);
                 if (ends(pivot)) {
-                    Arrays.sort(places, less, more);
+                    Arrays.sort(positions, less, more);
                     return;
                 }
                 low = less;
@@ -278,27 +276,27 @@ public final class HintSorter {
                 }
             }
         }
-        insert(low, high, at);
+        insertionSort(low, high, at);
     }
 
     private void sortEqual(int from, int to, int depth, long word) {
         if (ends(word)) {
-            Arrays.sort(places, from, to);
+            Arrays.sort(positions, from, to);
         } else if (to - from > 1) {
             load(from, to, depth + STEP);
             sort(from, to, depth + STEP);
         }
     }
 
-    /** The median of three entries that nobody can predict, so that nobody can choose keys that make sorting slow. */
+    /** Returns the median of three pseudorandom entries, to avoid quadratic behavior on patterned keys. */
     private long pivot(int low, int high) {
-        long a = words[any(low, high)];
-        long b = words[any(low, high)];
-        long c = words[any(low, high)];
+        long a = words[randomIndex(low, high)];
+        long b = words[randomIndex(low, high)];
+        long c = words[randomIndex(low, high)];
         return Math.max(Math.min(a, b), Math.min(Math.max(a, b), c));
     }
 
-    private int any(int low, int high) {
+    private int randomIndex(int low, int high) {
         random = random * 6364136223846793005L + 1442695040888963407L;
         return low + (int) (((random >>> 33) * (high - low)) >>> 31);
     }
@@ -307,23 +305,23 @@ public final class HintSorter {
         long word = words[i];
         words[i] = words[j];
         words[j] = word;
-        int place = places[i];
-        places[i] = places[j];
-        places[j] = place;
+        int place = positions[i];
+        positions[i] = positions[j];
+        positions[j] = place;
     }
 
-    private void insert(int from, int to, int depth) {
+    private void insertionSort(int from, int to, int depth) {
         for (int i = from + 1; i < to; i++) {
             long word = words[i];
-            int place = places[i];
+            int place = positions[i];
             int j = i;
-            while (j > from && isBefore(word, place, words[j - 1], places[j - 1], depth)) {
+            while (j > from && isBefore(word, place, words[j - 1], positions[j - 1], depth)) {
                 words[j] = words[j - 1];
-                places[j] = places[j - 1];
+                positions[j] = positions[j - 1];
                 j--;
             }
             words[j] = word;
-            places[j] = place;
+            positions[j] = place;
         }
     }
 

@@ -2,15 +2,15 @@ package io.stave.engine.format.hint;
 
 import java.io.IOException;
 
-/** Is shown the entries of a hint, in the order they were added. */
+/** Receives the entries of a hint file or buffer in stored order. */
 @FunctionalInterface
 public interface HintVisitor {
 
     /**
-     * Called for each entry of a hint that was verified from end to end.
+     * Called for each entry.
      *
-     * @param entry the entry; the cursor and its buffer are valid only during the call
-     * @throws IOException ends the walk
+     * @param entry valid, along with its buffer, only during the call
+     * @throws IOException to abort the iteration
      */
     void entry(HintCursor entry) throws IOException;
 }

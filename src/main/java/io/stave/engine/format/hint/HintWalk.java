@@ -5,11 +5,10 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Returns the entries of a hint as its caller asks for them, in the order of their records in the segment. If the hint
- * is sorted by key, it reads the whole file again for each slice of entries that fits into a {@link HintSorter}. Not
- * thread-safe.
+ * A pull-style iterator over hint entries in segment order. A hint file sorted by key is reread in full for each slice
+ * of entries that fits in a {@link HintSorter}. Not thread-safe.
  *
- * <p>Each block is verified before its first entry is returned, but later blocks are not, so damage may be found late.
+ * <p>Each block is verified before its entries are returned, so corruption in a later block may surface midway.
  */
 public final class HintWalk {
 
@@ -17,10 +16,10 @@ public final class HintWalk {
     private final FileWindow window = new FileWindow();
     private final HintCursor cursor = new HintCursor();
 
-    /** Where the next block begins. */
+    /** The file offset of the next block. */
     private long nextBlock;
 
-    /** Positions in the window: the next entry of this block; how many are left; where they end. */
+    /** The current block: the window position of its next entry, the entries remaining, and its end position. */
     private int at;
 
     private int left;
@@ -28,9 +27,9 @@ public final class HintWalk {
     private long seen;
 
     private final long from;
-    private long behindLast;
+    private long previousEnd;
 
-    /** The entries in the slice have records before this offset. */
+    /** The current slice covers the records before this offset. */
     private long sliceEnd;
 
     private @Nullable HintSorter slice;
@@ -45,10 +44,10 @@ public final class HintWalk {
     }
 
     /**
-     * Returns the next entry, or null after the last. It and its buffer are valid until the next call.
+     * Returns the next entry, or null at the end. The cursor and its buffer are valid until the next call.
      *
-     * @throws BadHintException if something does not verify, the file cannot be read, or an unsorted hint has its
-     *     entries in another order than the segment; earlier entries were right
+     * @throws BadHintException if the file is corrupt or unreadable, or an unsorted file is not in segment order.
+     *     Entries already returned were correct
      */
     public @Nullable HintCursor next() throws BadHintException {
         return hint.isSorted() ? nextInSlice() : nextInFile();
@@ -67,7 +66,7 @@ public final class HintWalk {
         return entries.entry(inSlice++);
     }
 
-    /** Loads the entries behind the last slice. If there are too many, only those of the first half of the records. */
+    /** Loads the next slice, halving its offset range until its entries fit. */
     private void loadSlice(HintSorter entries) throws BadHintException {
         long begin = sliceEnd;
         sliceEnd = hint.segmentLength();
@@ -97,10 +96,10 @@ public final class HintWalk {
 
     private @Nullable HintCursor nextInFile() throws BadHintException {
         for (HintCursor entry = step(); entry != null; entry = step()) {
-            if (entry.offset() < behindLast) {
+            if (entry.offset() < previousEnd) {
                 throw hint.bad("its entries are not in the order of the segment");
             }
-            behindLast = (long) entry.offset() + entry.recordLength();
+            previousEnd = (long) entry.offset() + entry.recordLength();
             if (entry.offset() >= from) {
                 return entry;
             }
@@ -112,9 +111,9 @@ public final class HintWalk {
         if (left == 0 && !openBlock()) {
             return null;
         }
-        int length = hint.legalEntry(window.buffer(), at, end);
+        int length = hint.validEntryLength(window.buffer(), at, end);
         if (length == 0 || (left == 1 && at + length != end)) {
-            throw hint.bad("an entry of the block before offset " + nextBlock + " makes no sense");
+            throw hint.bad("an entry of the block before offset " + nextBlock + " is malformed");
         }
         cursor.set(window.buffer(), at);
         at += length;

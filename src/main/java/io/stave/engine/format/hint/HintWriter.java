@@ -11,15 +11,15 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Writes the hint of a segment under a temporary name, the header last, then forces and renames it. Entries are sorted
- * in memory, as many at a time as fit into a {@link HintSorter}; each time adds a run to the hint.
+ * Writes a hint file under a temporary name, header last, then syncs and renames it. Entries are sorted in memory, and
+ * each full {@link HintSorter} becomes one run.
  *
- * <p>For each key in the segment the caller adds its newest record there, tombstones included, whatever other segments
- * hold, in any order. Not thread-safe.
+ * <p>The caller adds, in any order, the segment's latest record for each key, including tombstones and regardless of
+ * other segments. Not thread-safe.
  */
 public final class HintWriter implements Closeable {
 
-    /** A block must be at least so many times as long as the entry of the next one in the index. */
+    /** The minimum ratio of a block's size to the length of the next block's fence key. */
     private static final int BLOCK_TO_SEPARATOR = 64;
 
     private final StoreDirectory directory;
@@ -33,7 +33,7 @@ public final class HintWriter implements Closeable {
     private final KeyFilter filter;
     private final HintSorter sorter = new HintSorter();
     private final HintIndex.Builder index = new HintIndex.Builder();
-    private ByteBuffer block = ByteBuffer.allocate(HintFormat.USUAL_BLOCK).order(ByteOrder.LITTLE_ENDIAN);
+    private ByteBuffer block = ByteBuffer.allocate(HintFormat.TARGET_BLOCK).order(ByteOrder.LITTLE_ENDIAN);
 
     private long offset = FileHeader.LENGTH;
     private int payload;
@@ -62,12 +62,12 @@ public final class HintWriter implements Closeable {
     }
 
     /**
-     * Begins the hint of a segment, replacing what an earlier attempt left behind.
+     * Starts a hint file, replacing any leftover from an earlier attempt.
      *
-     * @param segmentLength the bytes in use in the segment, which will not change any more
-     * @param segmentDigest its digest
-     * @param byKeys whether each key will be added, also those that share a fingerprint
-     * @param expectedKeys about how many entries there will be; it sizes the filter
+     * @param segmentLength the segment's final length
+     * @param segmentDigest the segment's digest
+     * @param byKeys whether every key will be added, even if fingerprints collide
+     * @param expectedKeys the estimated entry count, used to size the filter
      */
     public static HintWriter create(
             StoreDirectory directory,
@@ -91,25 +91,27 @@ public final class HintWriter implements Closeable {
                 expectedKeys);
     }
 
-    /** Returns the bytes that a record adds to a hint: its entry, and a little more for filter, index and checksums. */
+    /**
+     * Estimates the bytes that a record adds to a hint file, including its share of the filter, index and checksums.
+     */
     public static int bytesFor(int keyLength, boolean expires) {
         return HintFormat.entryLength(expires ? HintFormat.EXPIRY : 0, keyLength) + 2 + keyLength / BLOCK_TO_SEPARATOR;
     }
 
     /**
-     * Adds one key's record.
+     * Adds the entry for one key.
      *
      * @param kind the record's kind
-     * @param flags the record's flags; only the one for an expiry is kept
-     * @param sequence its sequence
-     * @param recordOffset where in the segment it starts
-     * @param recordLength its bytes
-     * @param expiry its expiry in epoch milliseconds; ignored unless the flags say that there is one
-     * @param key holds the key, which is read by absolute access
-     * @param keyPosition where in {@code key} it starts
-     * @param keyLength its bytes
+     * @param flags the record's flags, of which only the expiry flag is stored
+     * @param sequence the record's sequence
+     * @param recordOffset the record's offset in the segment
+     * @param recordLength the record's total length
+     * @param expiry in epoch milliseconds; ignored without the expiry flag
+     * @param key a buffer that holds the key, read by absolute access
+     * @param keyPosition the key's position in {@code key}
+     * @param keyLength the key's length
      * @param fingerprint 64 bits of the key's fingerprint, for the filter
-     * @throws IllegalArgumentException if the segment cannot hold such a record
+     * @throws IllegalArgumentException if the segment cannot contain such a record
      */
     public void add(
             int kind,
@@ -124,10 +126,11 @@ public final class HintWriter implements Closeable {
             long fingerprint)
             throws IOException {
         int kept = flags & HintFormat.EXPIRY;
-        if (!HintFormat.legal(kind, kept, sequence, recordOffset, recordLength, keyLength, segmentLength)) {
-            throw new IllegalArgumentException("no segment of " + segmentLength + " bytes has a record of kind " + kind
-                    + ", sequence " + sequence + ", " + recordLength + " bytes and a key of " + keyLength
-                    + " at offset " + recordOffset);
+        if (!HintFormat.isValid(kind, kept, sequence, recordOffset, recordLength, keyLength, segmentLength)) {
+            throw new IllegalArgumentException(
+                    "invalid entry for a segment of " + segmentLength + " bytes: kind " + kind
+                            + ", sequence " + sequence + ", " + recordLength + " bytes, key length " + keyLength
+                            + " at offset " + recordOffset);
         }
         if (!sorter.add(kind, kept, sequence, recordOffset, recordLength, expiry, key, keyPosition, keyLength)) {
             writeRun();
@@ -139,10 +142,9 @@ public final class HintWriter implements Closeable {
     }
 
     /**
-     * Completes the hint, forces it and gives it its name. The directory is not forced, because a hint that a power cut
-     * takes back is made again.
+     * Completes, syncs and renames the file. The directory is not synced, because a lost hint file is simply rebuilt.
      *
-     * @throws IOException if that fails; then {@link #close} deletes the file
+     * @throws IOException on failure, in which case {@link #close} deletes the file
      */
     public void finish() throws IOException {
         if (sorter.count() > 0) {
@@ -170,7 +172,7 @@ public final class HintWriter implements Closeable {
         index.beginRun();
         for (int i = 0; i < sorter.count(); i++) {
             int length = sorter.length(i);
-            if (payload > 0 && payload + length > HintFormat.USUAL_PAYLOAD && isLongEnough(i, payload + length)) {
+            if (payload > 0 && payload + length > HintFormat.TARGET_PAYLOAD && isLongEnough(i, payload + length)) {
                 writeBlock();
             }
             HintCursor entry = sorter.entry(i);
@@ -186,10 +188,10 @@ public final class HintWriter implements Closeable {
         sorter.clear();
     }
 
-    /** Whether to end the block. Blocks are longer if keys are long and similar, so that the index stays small. */
+    /** Whether to end the block. Long keys with shared prefixes get larger blocks, which keeps the index small. */
     private boolean isLongEnough(int next, int wanted) {
         return wanted > HintFormat.MAX_PAYLOAD
-                || payload >= BLOCK_TO_SEPARATOR * Math.min(sorter.separator(next), HintIndex.MOST_KEY);
+                || payload >= BLOCK_TO_SEPARATOR * Math.min(sorter.separator(next), HintIndex.MAX_FENCE_KEY);
     }
 
     private void append(HintCursor entry, int length) {
@@ -225,7 +227,7 @@ public final class HintWriter implements Closeable {
         blockEntries = 0;
     }
 
-    /** Closes the file, and deletes it unless {@link #finish} has returned. */
+    /** Closes and deletes the file, unless {@link #finish} succeeded. */
     @Override
     public void close() throws IOException {
         if (!finished) {

@@ -4,14 +4,14 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * A filter over the keys of one segment: it says "certainly not" or "perhaps" for a key's 64-bit fingerprint.
+ * A Bloom filter over the 64-bit key fingerprints of one segment.
  *
- * <p>A split block Bloom filter as in Apache Parquet ("Parquet Bloom Filter" in its format documentation): blocks of
- * 256 bits, of which a key sets eight, one in each 32-bit word, so that a question touches one cache line. With 12 bits
- * a key about one absent key in 160 gets a "perhaps". The fingerprints are keyed with the store's secret: a filter
- * means nothing to another store.
+ * <p>This is the split block Bloom filter of Apache Parquet ("Parquet Bloom Filter" in its format documentation). A key
+ * sets one bit in each of the eight 32-bit words of a 256-bit block, so a probe touches one cache line. At 12 bits per
+ * key, the false positive rate is about 1 in 160. Fingerprints are keyed with the store's secret, so a filter is
+ * meaningless to another store.
  *
- * <p>Immutable once read; while it is built, one thread adds.
+ * <p>Built by a single thread, and immutable once loaded.
  */
 public final class KeyFilter {
 
@@ -19,10 +19,10 @@ public final class KeyFilter {
     private static final int BLOCK_LENGTH = WORDS * 4;
     private static final int BITS_PER_KEY = 12;
 
-    /** The most bytes, which are enough for 22 million keys; with more keys there are more false positives. */
+    /** The maximum size, enough for 22 million keys. Beyond that the false positive rate rises. */
     static final int MAX_LENGTH = 32 * 1024 * 1024;
 
-    /** Odd numbers that spread 32 bits over the words; from Parquet's specification. */
+    /** The odd multipliers from the Parquet specification. */
     private static final int[] SALT = {
         0x47B6137B, 0x44974D91, 0x8824AD5B, 0xA2B7289D, 0x705495C7, 0x2DF1424B, 0x9EFC4947, 0x5C6BFB31
     };
@@ -30,19 +30,18 @@ public final class KeyFilter {
     private final ByteBuffer words;
     private final long blocks;
 
-    /** Uses {@code words}, which has whole blocks from position 0 to the limit. */
+    /** Wraps {@code words}, which must hold whole blocks from 0 to its limit. */
     KeyFilter(ByteBuffer words) {
         this.words = words.order(ByteOrder.LITTLE_ENDIAN);
         this.blocks = words.limit() / BLOCK_LENGTH;
     }
 
-    /** Returns an empty filter with space for {@code keys}. */
+    /** Returns an empty filter sized for {@code keys}. */
     static KeyFilter forKeys(long keys) {
         return new KeyFilter(ByteBuffer.allocate(length(keys)));
     }
 
-    /** Whether a filter can have this length. */
-    static boolean legalLength(long length) {
+    static boolean isValidLength(long length) {
         return length >= BLOCK_LENGTH && length <= MAX_LENGTH && length % BLOCK_LENGTH == 0;
     }
 
@@ -60,7 +59,7 @@ public final class KeyFilter {
         }
     }
 
-    /** Returns false if no key with this fingerprint is in the segment; true if there may be one. */
+    /** Returns false if the segment definitely has no key with this fingerprint. */
     public boolean mayContain(long fingerprint) {
         int block = block(fingerprint);
         for (int i = 0; i < WORDS; i++) {
@@ -101,17 +100,16 @@ public final class KeyFilter {
         }
     }
 
-    /** The memory it takes, in bytes. */
+    /** The size in bytes. */
     public int length() {
         return words.limit();
     }
 
-    /** The words, to be written. */
     ByteBuffer words() {
         return words.duplicate().order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /** The upper half chooses the block, the lower half the bits in it. */
+    /** The upper 32 bits select the block, and the lower 32 the bits within it. */
     private int block(long fingerprint) {
         return (int) (((fingerprint >>> 32) * blocks) >>> 32) * BLOCK_LENGTH;
     }

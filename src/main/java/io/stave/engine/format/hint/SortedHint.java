@@ -6,26 +6,26 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A hint whose entries are sorted by key, to be read from any key on. The index is in memory; blocks are read when they
- * are needed. Thread-safe.
+ * A seekable view of a hint file that is sorted by key. The index is held in memory, and blocks are read on demand.
+ * Thread-safe.
  */
 public final class SortedHint implements AutoCloseable {
 
-    private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
 
     private final Opener opener;
     private final HintIndex index;
 
-    /** Reads the blocks; null if the file is opened for each block. */
-    private final @Nullable HintReader kept;
+    /** The open reader, or null if the file is reopened for each block. */
+    private final @Nullable HintReader openReader;
 
     /**
-     * The last block read of each run, because a caller that lists keys page by page comes back to it. Long ones are in
-     * {@link LongBlocks}.
+     * The last block read from each run, which paginated listings return to. Oversized blocks go to
+     * {@link LargeBlockCache} instead.
      */
     private final AtomicReferenceArray<@Nullable HintBlock> recent;
 
-    /** Opens the hint. */
+    /** Opens the hint file. */
     @FunctionalInterface
     public interface Opener {
         HintReader open() throws BadHintException;
@@ -34,16 +34,16 @@ public final class SortedHint implements AutoCloseable {
     private SortedHint(Opener opener, HintIndex index, @Nullable HintReader kept) {
         this.opener = opener;
         this.index = index;
-        this.kept = kept;
+        this.openReader = kept;
         this.recent = new AtomicReferenceArray<>(index.runs());
     }
 
     /**
-     * Reads the index of a hint.
+     * Loads the index of a hint file.
      *
-     * @param keepOpen whether the file stays open until {@link #close}, which saves opening it for each block
-     * @return null if its entries are not sorted
-     * @throws BadHintException if there is no such hint, or it does not verify
+     * @param keepOpen whether to keep the file open until {@link #close} instead of reopening it for each block
+     * @return null if the file is not sorted
+     * @throws BadHintException if the file is missing or corrupt
      */
     public static @Nullable SortedHint open(Opener opener, boolean keepOpen) throws BadHintException {
         HintReader reader = opener.open();
@@ -59,24 +59,24 @@ public final class SortedHint implements AutoCloseable {
         }
     }
 
-    /** The number of runs. Each is sorted, and may have keys from the whole range. */
+    /** The number of sorted runs. Their key ranges may overlap. */
     public int runs() {
         return index.runs();
     }
 
-    /** A walk over one run, which begins with {@link Walk#seek}. */
+    /** Returns an iterator over one run. Call {@link Walk#seek} first. */
     public Walk walk(int run) {
         return new Walk(run);
     }
 
     /**
-     * Returns the entry of a key, or null. Reads at most one block per run and, unlike a walk, caches none.
+     * Returns the entry for a key, or null. Reads at most one block per run and, unlike an iterator, caches none.
      *
-     * @throws BadHintException if something does not verify, or cannot be read
+     * @throws BadHintException if the file is corrupt or unreadable
      */
     @Nullable
     HintCursor find(byte[] key) throws BadHintException {
-        HintReader reader = Objects.requireNonNull(kept);
+        HintReader reader = Objects.requireNonNull(openReader);
         for (int run = 0; run < runs(); run++) {
             int first = index.firstFence(run);
             int last = index.firstFence(run + 1) - 1;
@@ -93,9 +93,9 @@ public final class SortedHint implements AutoCloseable {
     }
 
     /**
-     * Reads all blocks to check the order of the keys and the index.
+     * Reads all blocks to check the key order and the index.
      *
-     * @throws BadHintException if something is wrong
+     * @throws BadHintException if a check fails
      */
     public void verify() throws BadHintException {
         for (int run = 0; run < runs(); run++) {
@@ -106,14 +106,14 @@ public final class SortedHint implements AutoCloseable {
     private HintBlock read(int run, int fence) throws BadHintException {
         long from = index.offset(fence);
         int length = (int) (index.offset(fence + 1) - from);
-        boolean isLong = LongBlocks.isLong(length);
-        HintBlock known = isLong ? LongBlocks.get(this, from) : recent.get(run);
+        boolean isLong = LargeBlockCache.isLong(length);
+        HintBlock known = isLong ? LargeBlockCache.get(this, from) : recent.get(run);
         if (known != null && known.offset() == from) {
             return known;
         }
-        HintBlock read = readBlock(from, length, NOTHING);
+        HintBlock read = readBlock(from, length, EMPTY);
         if (isLong) {
-            LongBlocks.put(this, read);
+            LargeBlockCache.put(this, read);
         } else {
             recent.set(run, read);
         }
@@ -121,7 +121,7 @@ public final class SortedHint implements AutoCloseable {
     }
 
     private HintBlock readBlock(long from, int length, ByteBuffer into) throws BadHintException {
-        HintReader open = kept;
+        HintReader open = openReader;
         if (open != null) {
             return open.readBlock(from, length, into);
         }
@@ -130,18 +130,18 @@ public final class SortedHint implements AutoCloseable {
         }
     }
 
-    /** Closes the file; running walks get a {@link BadHintException}. */
+    /** Closes the file. Iterators still in use get a {@link BadHintException}. */
     @Override
     public void close() {
-        if (kept != null) {
-            kept.close();
+        if (openReader != null) {
+            openReader.close();
         }
-        LongBlocks.forget(this);
+        LargeBlockCache.evict(this);
     }
 
     /**
-     * Walks over the entries of one run in the order of their keys, or backwards. What it shows is valid until the next
-     * call. Each block is verified before its first entry is shown. Not thread-safe.
+     * Iterates over one run in ascending or descending key order, verifying each block before use. A returned entry is
+     * valid until the next call. Not thread-safe.
      */
     public final class Walk {
 
@@ -150,7 +150,10 @@ public final class SortedHint implements AutoCloseable {
         private final int last;
         private final HintCursor cursor = new HintCursor();
 
-        /** Null for a long one: each walk would hold one, and there may be as many walks as there are long keys. */
+        /**
+         * The current block, or null if it is oversized. There can be as many iterators as long keys, so they must not
+         * pin such blocks.
+         */
         private @Nullable HintBlock held = HintBlock.NONE;
 
         private boolean descending;
@@ -164,11 +167,11 @@ public final class SortedHint implements AutoCloseable {
         }
 
         /**
-         * Goes to the entry that comes first: the smallest key from {@code from} on, or, descending, the largest one
-         * before {@code to}, which is null for no such bound. Beyond the other bound it may show a key or not.
+         * Seeks to the first key at or after {@code from} or, if descending, to the last key before {@code to} (null
+         * for unbounded). The opposite bound is not enforced.
          *
          * @return the entry, or null if there is none
-         * @throws BadHintException if something does not verify, or cannot be read
+         * @throws BadHintException if the file is corrupt or unreadable
          */
         public @Nullable HintCursor seek(byte[] from, byte @Nullable [] to, boolean newDescending)
                 throws BadHintException {
@@ -179,21 +182,21 @@ public final class SortedHint implements AutoCloseable {
             byte[] bound = descending ? to : from;
             fence = bound == null ? last - 1 : find(bound);
             HintBlock block = load();
-            at = bound == null ? block.count() : block.firstFrom(bound);
+            at = bound == null ? block.count() : block.lowerBound(bound);
             if (descending) {
                 at--;
             }
             return entry();
         }
 
-        /** Returns the fence of the last block whose first key is not larger, or the first. */
+        /** Returns the fence of the last block whose first key is at most {@code key}, or the first fence. */
         private int find(byte[] key) throws BadHintException {
             int high = index.find(first, last - 1, key);
-            if (!index.isUnsure(high, key)) {
+            if (!index.isAmbiguous(high, key)) {
                 return high;
             }
             int low = index.findSmaller(first, high, key);
-            ByteBuffer block = LongBlocks.takeSpare();
+            ByteBuffer block = LargeBlockCache.takeSpare();
             while (low < high) {
                 int middle = (low + high + 1) >>> 1;
                 long from = index.offset(middle);
@@ -204,11 +207,11 @@ public final class SortedHint implements AutoCloseable {
                     high = middle - 1;
                 }
             }
-            LongBlocks.giveSpare(block);
+            LargeBlockCache.returnSpare(block);
             return low;
         }
 
-        /** Moves on in the same direction; returns and throws as {@link #seek}. */
+        /** Advances in the current direction. Returns and throws like {@link #seek}. */
         public @Nullable HintCursor next() throws BadHintException {
             at += descending ? -1 : 1;
             return entry();
@@ -230,12 +233,12 @@ public final class SortedHint implements AutoCloseable {
             return shown;
         }
 
-        /** Whether the memory behind what was shown last may be held until the next call. */
+        /** Whether the caller may retain the current entry's backing array until the next call. */
         public boolean holdsBlock() {
             return held != null;
         }
 
-        /** The memory behind what was shown last; it is read again if need be. */
+        /** Returns the current entry's backing array, rereading the block if necessary. */
         public byte[] bytes() throws BadHintException {
             return block().bytes().array();
         }
@@ -244,7 +247,7 @@ public final class SortedHint implements AutoCloseable {
             byte[] before = {};
             for (fence = first; fence < last; fence++) {
                 HintBlock block = load();
-                boolean right = (index.compare(fence, before) > 0 || index.isUnsure(fence, before))
+                boolean right = (index.compare(fence, before) > 0 || index.isAmbiguous(fence, before))
                         && block.compareKey(0, before) > 0
                         && index.compare(fence, key(block, 0)) <= 0;
                 for (int i = 1; i < block.count(); i++) {
@@ -262,7 +265,8 @@ public final class SortedHint implements AutoCloseable {
 
         private BadHintException outOfOrder() throws BadHintException {
             try (HintReader reader = opener.open()) {
-                return reader.bad("its keys are not where its index says, near offset " + index.offset(fence));
+                return reader.bad(
+                        "its keys are out of order or do not match its index, near offset " + index.offset(fence));
             }
         }
 

@@ -1,6 +1,6 @@
 /**
- * Hints: beside each sealed segment a file that lists what a scan of it would find, and a filter over its keys. A hint
- * is advice: whatever is wrong with it, the segment can be scanned instead. The format is described in
+ * Hint files. Each sealed segment has one, which holds the result of scanning it and a Bloom filter over its keys. Hint
+ * files are advisory: if one is missing or corrupt, the segment is scanned instead. The format is described in
  * {@code hints/FORMAT.md}.
  */
 @NullMarked

@@ -4,24 +4,24 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Which opening of a store wrote which sequences. Two copies of a directory share their store id and go on with the
- * same sequences, but each opening draws an epoch id of its own. So a sequence and its epoch id identify everything
- * that was written up to that sequence (I14).
+ * Records which open of a store (epoch) wrote which sequences. Two copies of a directory share a store id and continue
+ * with the same sequences, but each open picks a random epoch id. A sequence plus its epoch id therefore identifies
+ * everything written up to that sequence (I14).
  *
- * @param epochs oldest first; the last one is open-ended. Empty if the store's releases have recorded none
+ * @param epochs oldest first, with the last one open-ended. Empty if no release that opened the store recorded any
  */
 public record History(List<Epoch> epochs) {
 
-    /** The history of a store that has recorded none. */
+    /** The empty history. */
     public static final History NONE = new History(List.of());
 
-    /** The maximum number of epochs; older ones are forgotten. Openings that write nothing do not count. */
+    /** The maximum number of epochs retained. Opens that write nothing do not count. */
     public static final int MAX_EPOCHS = 250;
 
     /** The id for sequences that were written before a history was recorded. */
     private static final long UNRECORDED = 0;
 
-    /** One opening, which covers the sequences after the previous epoch's up to {@code last}. */
+    /** One open of the store, covering the sequences after the previous epoch up to {@code last}. */
     public record Epoch(long id, long last) {}
 
     public History {
@@ -54,7 +54,7 @@ public record History(List<Epoch> epochs) {
         return index < 0 ? 0 : epochs.get(index).last;
     }
 
-    /** Returns this history with the last epoch reaching at least to {@code sequence}. */
+    /** Returns this history with the last epoch extended to at least {@code sequence}. */
     public History extendedTo(long sequence) {
         if (epochs.isEmpty() || sequence <= last()) {
             return this;
@@ -66,10 +66,10 @@ public record History(List<Epoch> epochs) {
     }
 
     /**
-     * Ends the last epoch at {@link #last()} and begins another. Sequences that a crash has lost or skipped fall to the
-     * new epoch, so they are not mistaken for those that a follower saw before.
+     * Ends the last epoch at {@link #last()} and starts a new one. Sequences lost or skipped in a crash fall into the
+     * new epoch, so they are not confused with ones that a follower has already seen.
      *
-     * @param ceiling no sequence above it was used
+     * @param ceiling an upper bound on all sequences used so far
      */
     public History opened(long id, long ceiling) {
         List<Epoch> next = new ArrayList<>(epochs);

@@ -3,18 +3,17 @@ package io.stave.engine.format.manifest;
 import io.stave.engine.io.StoreId;
 
 /**
- * A segment as the MANIFEST lists it.
+ * A segment's entry in the MANIFEST.
  *
- * @param storeId the identity in the header of the file: that of this store, or of the store from which a checkpoint
- *     has copied it
- * @param id the id, which is also the file name
- * @param state whether the following figures are final
- * @param damaged whether a merge has found a record in it that does not verify (I7)
- * @param length the length of a sealed segment in bytes, header included. Of an active one, how much of it was forced
- *     when a merge installed the MANIFEST, or 0: as good as a sync marker for this offset (I4)
- * @param digest the digest of a sealed segment; 0 for an active one
- * @param minSequence no record in the segment has a smaller sequence
- * @param maxSequence no record in a sealed segment has a larger sequence; 0 for an active one
+ * @param storeId the store id in the file header: this store's, or that of the source of a checkpoint
+ * @param id the segment id, which determines the file name
+ * @param state whether the remaining fields are final
+ * @param damaged whether a merge has found a corrupt record in it (I7)
+ * @param length if sealed, the length in bytes including the header. If active, the synced length when a merge
+ *     installed this MANIFEST, or 0; this is equivalent to a sync marker for that offset (I4)
+ * @param digest the digest, or 0 if active
+ * @param minSequence a lower bound on the segment's sequences
+ * @param maxSequence an upper bound on the segment's sequences, or 0 if active
  */
 public record ListedSegment(
         StoreId storeId,
@@ -26,16 +25,15 @@ public record ListedSegment(
         long minSequence,
         long maxSequence) {
 
-    /** The state of a segment. */
     public enum State {
-        /** Appended to, or waiting for its seal: recovery finds out how far it reaches. */
+        /** Being appended to, or waiting to be sealed. Recovery determines its length. */
         ACTIVE,
-        /** Forced, with its length and digest on record: any difference is corruption. */
+        /** Synced, with a recorded length and digest. Any mismatch is corruption. */
         SEALED
     }
 
     /**
-     * Checks what holds for any segment.
+     * Validates the fields.
      *
      * @throws IllegalArgumentException if the id is not positive, or a sealed segment has no length
      */
@@ -49,7 +47,6 @@ public record ListedSegment(
         }
     }
 
-    /** Returns an active segment. */
     public static ListedSegment active(StoreId storeId, long id, long baseSequence) {
         return new ListedSegment(storeId, id, State.ACTIVE, false, 0, 0, baseSequence, 0);
     }
@@ -60,17 +57,16 @@ public record ListedSegment(
         return new ListedSegment(storeId, id, State.SEALED, false, length, digest, minSequence, maxSequence);
     }
 
-    /** Whether the segment is sealed. */
     public boolean isSealed() {
         return state == State.SEALED;
     }
 
-    /** Returns the same active segment, of which the first {@code bytes} are forced. */
+    /** Returns a copy of this active segment with a synced length of {@code bytes}. */
     public ListedSegment withForced(long bytes) {
         return new ListedSegment(storeId, id, state, damaged, bytes, digest, minSequence, maxSequence);
     }
 
-    /** Returns the same segment, marked damaged. */
+    /** Returns a copy marked as damaged. */
     public ListedSegment withDamage() {
         return new ListedSegment(storeId, id, state, true, length, digest, minSequence, maxSequence);
     }

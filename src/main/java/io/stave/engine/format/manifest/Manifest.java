@@ -9,19 +9,19 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a MANIFEST; immutable. Each manifest that is derived from another one has the next generation.
+ * The immutable content of a MANIFEST. Deriving a new manifest increments the generation.
  *
- * @param storeId the identity of the store
- * @param secret the key of the fingerprints
- * @param generation counts the manifests of a store, from 1
- * @param sequenceCeiling no sequence above it was ever used; the next process starts above it (I3)
- * @param segmentIdCeiling no segment id above it was ever used; a segment with a larger one shows that this is an older
- *     manifest
- * @param origins the stores whose segments this one has, or has had, because a checkpoint has copied them. Files of any
- *     other store do not belong here
- * @param segments the live segments, by ascending id; recovery ignores and deletes all other segment files
- * @param kept which deletes merges have dropped, and which they keep for followers; null if that is unknown
- * @param history which opening of the store wrote which sequences
+ * @param storeId the store's identity
+ * @param secret the key for the fingerprint hash
+ * @param generation the manifest's version number, starting at 1
+ * @param sequenceCeiling an upper bound on all sequences ever used. The next open starts above it (I3)
+ * @param segmentIdCeiling an upper bound on all segment ids ever used. A segment above it proves that this manifest is
+ *     stale
+ * @param origins the stores whose segments this store inherited through checkpoints. Files from any other store are
+ *     foreign
+ * @param segments the live segments in id order. Recovery ignores and deletes all other segment files
+ * @param kept the tombstone retention state of the change feed, or null if unknown
+ * @param history which open of the store wrote which sequences
  */
 public record Manifest(
         StoreId storeId,
@@ -31,19 +31,18 @@ public record Manifest(
         long segmentIdCeiling,
         List<StoreId> origins,
         List<ListedSegment> segments,
-        @Nullable KeptChanges kept,
+        @Nullable RetentionState kept,
         History history) {
 
     /**
-     * Sorts the segments and checks that they agree with the ceilings.
+     * Sorts the segments and validates them against the ceilings.
      *
-     * @throws IllegalArgumentException if a segment is listed twice, an id or sequence lies above its ceiling, or one
-     *     comes from an unknown store
+     * @throws IllegalArgumentException if a segment is listed twice, exceeds a ceiling, or comes from an unknown store
      */
     public Manifest {
         if (generation < 1 || sequenceCeiling < 0 || segmentIdCeiling < 0) {
-            throw new IllegalArgumentException("generation " + generation + ", sequence ceiling " + sequenceCeiling
-                    + " and segment id ceiling " + segmentIdCeiling + " cannot be");
+            throw new IllegalArgumentException("invalid generation " + generation + ", sequence ceiling "
+                    + sequenceCeiling + " or segment id ceiling " + segmentIdCeiling);
         }
         List<ListedSegment> sorted = new ArrayList<>(segments);
         sorted.sort(Comparator.comparingLong(ListedSegment::id));
@@ -70,7 +69,7 @@ public record Manifest(
         segments = List.copyOf(sorted);
     }
 
-    /** Creates a manifest without retention state or history; throws as the other constructor. */
+    /** Creates a manifest without retention state or history. */
     public Manifest(
             StoreId storeId,
             StoreSecret secret,
@@ -87,19 +86,19 @@ public record Manifest(
         return new Manifest(storeId, secret, 1, 0, 0, List.of(), List.of());
     }
 
-    /** Returns the next manifest, with a higher ceiling of sequences. */
+    /** Returns the next generation, with a new sequence ceiling. */
     public Manifest withSequenceCeiling(long ceiling) {
         return new Manifest(
                 storeId, secret, generation + 1, ceiling, segmentIdCeiling, origins, segments, kept, history);
     }
 
-    /** Returns the next manifest, with a higher ceiling of segment ids. */
+    /** Returns the next generation, with a new segment id ceiling. */
     public Manifest withSegmentIdCeiling(long ceiling) {
         return new Manifest(
                 storeId, secret, generation + 1, sequenceCeiling, ceiling, origins, segments, kept, history);
     }
 
-    /** Returns the next manifest, with exactly these segments. */
+    /** Returns the next generation, with exactly these segments. */
     public Manifest withSegments(List<ListedSegment> newSegments) {
         return new Manifest(
                 storeId,
@@ -113,7 +112,7 @@ public record Manifest(
                 history.extendedTo(lastSealedSequence()));
     }
 
-    /** Returns the next manifest, with one more segment, or with another state of one that is listed. */
+    /** Returns the next generation, with a segment added or its entry replaced. */
     public Manifest with(ListedSegment segment) {
         List<ListedSegment> changed = new ArrayList<>(segments);
         changed.removeIf(listed -> listed.id() == segment.id());
@@ -121,7 +120,7 @@ public record Manifest(
         return withSegments(changed);
     }
 
-    /** Returns the same list, not yet the next manifest, with these forced lengths for active segments. */
+    /** Returns a copy of the same generation, with these synced lengths for active segments. */
     public Manifest withForced(Map<Long, Long> lengths) {
         List<ListedSegment> changed = segments.stream()
                 .map(segment -> segment.isSealed() || !lengths.containsKey(segment.id())
@@ -132,19 +131,21 @@ public record Manifest(
                 storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, changed, kept, history);
     }
 
-    /** Returns the same list, not the next manifest yet, with what is kept for those who follow the store. */
-    public Manifest withKept(@Nullable KeptChanges nowKept) {
+    /** Returns a copy of the same generation, with a new retention state. */
+    public Manifest withKept(@Nullable RetentionState nowKept) {
         return new Manifest(
                 storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, nowKept, history);
     }
 
-    /** Returns the same list, not the next manifest yet, with another history. */
+    /** Returns a copy of the same generation, with a new history. */
     public Manifest withHistory(History next) {
         return new Manifest(
                 storeId, secret, generation, sequenceCeiling, segmentIdCeiling, origins, segments, kept, next);
     }
 
-    /** The highest sequence in a sealed segment. The history takes it over before a merge can drop that record. */
+    /**
+     * The highest sequence in any sealed segment. It is copied into the history before a merge can drop that record.
+     */
     public long lastSealedSequence() {
         long last = 0;
         for (ListedSegment segment : segments) {
@@ -153,12 +154,12 @@ public record Manifest(
         return last;
     }
 
-    /** Returns the next manifest, with the same content. */
+    /** Returns the next generation, with the same content. */
     public Manifest next() {
         return withSegments(segments);
     }
 
-    /** Whether a file with this identity may belong to the store. */
+    /** Whether {@code id} is this store or one of its origins. */
     public boolean knows(StoreId id) {
         return id.equals(storeId) || origins.contains(id);
     }

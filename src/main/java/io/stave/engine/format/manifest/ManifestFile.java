@@ -13,33 +13,32 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Reads the MANIFEST of a store directory, and replaces it in one atomic step. */
+/** Reads and atomically replaces the MANIFEST file. */
 public final class ManifestFile {
 
-    /** The file name. */
     public static final String NAME = "MANIFEST";
 
-    /** The name under which the next one is written; a crash may leave such a file. */
+    /** The name under which the next MANIFEST is written. A crash may leave it behind. */
     public static final String TEMPORARY_NAME = "MANIFEST.tmp";
 
     private ManifestFile() {}
 
     /**
-     * Reads the MANIFEST; changes nothing.
+     * Reads the MANIFEST without modifying anything.
      *
-     * @throws java.nio.file.NoSuchFileException if there is none
-     * @throws CorruptionException if it does not verify
+     * @throws java.nio.file.NoSuchFileException if it is missing
+     * @throws CorruptionException if it is corrupt
      * @throws FormatVersionException if a newer release wrote it
      */
     public static Manifest read(StoreDirectory directory) throws IOException {
         try (ReadableFile file = directory.open(NAME)) {
-            // The header verifies, and the file is as long as it announces, before memory is taken for it.
+            // Verify the header and the file length before allocating a buffer.
             ByteBuffer header = FileHeader.read(file, ManifestFormat.MAGIC, ManifestFormat.VERSION);
             int count = ManifestFormat.count(header);
             int origins = ManifestFormat.origins(header);
             long announced = ManifestFormat.length(count, origins);
             long length = file.length();
-            if (length != announced || !ManifestFormat.possible(count, origins)) {
+            if (length != announced || !ManifestFormat.withinLimits(count, origins)) {
                 throw new CorruptionException(
                         NAME,
                         Math.min(length, announced),
@@ -53,10 +52,10 @@ public final class ManifestFile {
     }
 
     /**
-     * Tells whether {@code manifest} is the one in place; reads the header only.
+     * Whether {@code manifest} is the one on disk. Reads only the header.
      *
-     * @throws java.nio.file.NoSuchFileException if there is none
-     * @throws CorruptionException if its header does not verify, or it is another store's
+     * @throws java.nio.file.NoSuchFileException if the file is missing
+     * @throws CorruptionException if the header is corrupt or belongs to another store
      * @throws FormatVersionException if a newer release wrote it
      */
     public static boolean isCurrent(StoreDirectory directory, Manifest manifest) throws IOException {
@@ -69,10 +68,10 @@ public final class ManifestFile {
     }
 
     /**
-     * Returns the generation of the one in place; reads the header only.
+     * Returns the generation of the MANIFEST on disk. Reads only the header.
      *
-     * @throws java.nio.file.NoSuchFileException if there is none
-     * @throws CorruptionException if its header does not verify
+     * @throws java.nio.file.NoSuchFileException if the file is missing
+     * @throws CorruptionException if the header is corrupt
      * @throws FormatVersionException if a newer release wrote it
      */
     public static long generation(StoreDirectory directory) throws IOException {
@@ -81,18 +80,18 @@ public final class ManifestFile {
         }
     }
 
-    /** Returns the bytes of a MANIFEST that lists so many segments, all of them the store's own. */
+    /** Returns the size of a MANIFEST with this many segments and no origins. */
     public static long length(int segments) {
         return ManifestFormat.length(segments, 0);
     }
 
     /**
-     * Makes {@code manifest} the MANIFEST: writes it beside the present one, forces it, renames it over that one and
-     * forces the directory. When this returns, it is durable; when it throws, either one may be found after a crash.
+     * Installs a manifest: writes a temporary file, syncs it, renames it over the current one and syncs the directory.
+     * The new manifest is durable on return. After a failure, a crash may leave either one.
      *
-     * @throws ForceFailedException if nobody can say which one is in place: the store must not be written to, and
-     *     neither may miss a file (I8)
-     * @throws IOException if the present one is still in place, for certain
+     * @throws ForceFailedException if it is unknown which manifest is in place. The store must stop writing and keep
+     *     every file that either one lists (I8)
+     * @throws IOException if the old manifest is definitely still in place
      */
     public static void install(StoreDirectory directory, Manifest manifest) throws IOException {
         ByteBuffer bytes = ManifestFormat.encode(manifest);
@@ -103,15 +102,15 @@ public final class ManifestFile {
             file.write(bytes, 0);
             file.force();
         } catch (NoSpaceException e) {
-            removeRest(directory, e);
+            deleteTemporary(directory, e);
             throw e;
         }
         rename(directory);
         directory.forceNames();
     }
 
-    /** Deletes an unfinished file, which takes up space on a full disk. */
-    private static void removeRest(StoreDirectory directory, NoSpaceException cause) {
+    /** Deletes the partial temporary file, to free space on a full disk. */
+    private static void deleteTemporary(StoreDirectory directory, NoSpaceException cause) {
         try {
             directory.delete(TEMPORARY_NAME);
         } catch (IOException e) {

@@ -13,8 +13,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The layout of a MANIFEST, and the only class that knows it. A {@link FileHeader} with magic {@code STAVEMAN}, whose
- * file id is the generation and whose own 24 bytes are
+ * The on-disk layout of the MANIFEST. No other class depends on it. The file starts with a {@link FileHeader} with
+ * magic {@code STAVEMAN}, the generation as its file id, and these type-specific fields:
  *
  * <pre>
  *   36               44                  52      56      60
@@ -24,8 +24,7 @@ import org.jspecify.annotations.Nullable;
  *   +----------------+-------------------+-------+-------+
  * </pre>
  *
- * then the 16 bytes of the secret, then the 16 bytes of each origin, a store id, then {@code count} times, by ascending
- * id
+ * Next come the 16-byte secret, a 16-byte store id for each origin, and {@code count} segment entries in id order:
  *
  * <pre>
  *   0       8       9       10     12       16       24       32             40             48
@@ -35,17 +34,17 @@ import org.jspecify.annotations.Nullable;
  *   +-------+-------+-------+------+--------+--------+--------+--------------+--------------+
  * </pre>
  *
- * then a u32 that is written as 0 and ignored (up to release 0.3, the checksum of a file KEYDIR), then the CRC32C, u32,
- * of everything before it. The {@link #HISTORY history} and the {@link #KEPT retention state} follow the origins, and
- * are counted with them. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own segment, else which
- * of the origins wrote it, from 1.
+ * The file ends with a u32 that is written as 0 and ignored (up to release 0.3, the checksum of the KEYDIR file), and a
+ * u32 CRC32C of everything before it. The {@link #HISTORY history} and the {@link #KEPT retention state} follow the
+ * origins and are included in their count. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own
+ * segments, otherwise a 1-based index into the origins.
  */
 final class ManifestFormat {
 
     static final long MAGIC = FileHeader.magic("STAVEMAN");
     static final int VERSION = 1;
 
-    private static final int SEQUENCE_CEILING_OFFSET = FileHeader.OWN_OFFSET;
+    private static final int SEQUENCE_CEILING_OFFSET = FileHeader.FIELDS_OFFSET;
     private static final int ID_CEILING_OFFSET = SEQUENCE_CEILING_OFFSET + 8;
     private static final int COUNT_OFFSET = ID_CEILING_OFFSET + 8;
     private static final int ORIGINS_OFFSET = COUNT_OFFSET + 4;
@@ -56,30 +55,33 @@ final class ManifestFormat {
     private static final int CHECKSUM_LENGTH = 4;
 
     /**
-     * Marks the first of the entries that hold {@link KeptChanges}, and has the generation beside it. In the next entry
-     * are {@code from} and {@code followed}, then each has a mark: time, sequence.
+     * Marks the start of the {@link RetentionState} section, paired with the generation. The next entry holds
+     * {@code from} and {@code followed}, and each further entry a time and a sequence.
      *
-     * <p>Releases that do not know them take them for origins of which no segment is left. They carry them along with
-     * another generation, and so give away that they may have dropped what was to be kept.
+     * <p>Older releases treat these entries as unused origins and copy them unchanged into later generations. The
+     * generation mismatch then reveals that they may have dropped retained tombstones.
      */
     private static final long KEPT = FileHeader.magic("STAVEKPT");
 
-    /** Marks the entries of the {@link History} in the same way; each has an epoch: id, last sequence. */
+    /**
+     * Marks the start of the {@link History} section in the same way. Each entry holds an epoch id and its last
+     * sequence.
+     */
     private static final long HISTORY = FileHeader.magic("STAVEHIS");
 
     private static final int ACTIVE = 1;
     private static final int SEALED = 2;
     private static final int DAMAGED = 1;
 
-    /** The most segments that one MANIFEST lists: its file stays far below what an array can hold. */
+    /** The maximum number of segments, which keeps the file far below the maximum array size. */
     static final int MAX_SEGMENTS = 10_000_000;
 
-    /** The most origins that one MANIFEST lists: a store gets another one by each restore of its restores. */
+    /** The maximum number of origins. Each restore of a restored store adds one. */
     static final int MAX_ORIGINS = 10_000;
 
     private ManifestFormat() {}
 
-    /** Returns the bytes of a file that lists so many segments and origins, unsigned numbers. */
+    /** Returns the file length for the given unsigned counts. */
     static long length(int count, int origins) {
         return BODY_OFFSET
                 + StoreId.LENGTH * Integer.toUnsignedLong(origins)
@@ -88,18 +90,18 @@ final class ManifestFormat {
                 + CHECKSUM_LENGTH;
     }
 
-    /** Returns how many segments a verified header announces, an unsigned number. */
+    /** Returns the unsigned segment count of a verified header. */
     static int count(ByteBuffer header) {
         return header.getInt(COUNT_OFFSET);
     }
 
-    /** Returns how many origins a verified header announces, an unsigned number. */
+    /** Returns the unsigned origin count of a verified header. */
     static int origins(ByteBuffer header) {
         return header.getInt(ORIGINS_OFFSET);
     }
 
-    /** Whether there may be so many, unsigned numbers. */
-    static boolean possible(int count, int origins) {
+    /** Whether both unsigned counts are within their limits. */
+    static boolean withinLimits(int count, int origins) {
         return Integer.compareUnsigned(count, MAX_SEGMENTS) <= 0 && Integer.compareUnsigned(origins, MAX_ORIGINS) <= 0;
     }
 
@@ -108,9 +110,9 @@ final class ManifestFormat {
         List<StoreId> origins = new ArrayList<>(manifest.origins());
         addHistory(manifest, origins);
         addKept(manifest, origins);
-        if (!possible(segments.size(), origins.size())) {
-            throw new IllegalArgumentException(segments.size() + " segments of " + origins.size()
-                    + " other stores, and a MANIFEST lists " + MAX_SEGMENTS + " of " + MAX_ORIGINS);
+        if (!withinLimits(segments.size(), origins.size())) {
+            throw new IllegalArgumentException(segments.size() + " segments and " + origins.size()
+                    + " origins exceed the MANIFEST limits of " + MAX_SEGMENTS + " and " + MAX_ORIGINS);
         }
         ByteBuffer header = FileHeader.begin(MAGIC, VERSION, manifest.storeId(), manifest.generation());
         header.putLong(SEQUENCE_CEILING_OFFSET, manifest.sequenceCeiling());
@@ -146,7 +148,7 @@ final class ManifestFormat {
     }
 
     private static void addKept(Manifest manifest, List<StoreId> origins) {
-        KeptChanges kept = manifest.kept();
+        RetentionState kept = manifest.kept();
         if (kept != null) {
             origins.add(new StoreId(KEPT, manifest.generation()));
             origins.add(new StoreId(kept.from(), kept.followed()));
@@ -155,8 +157,8 @@ final class ManifestFormat {
     }
 
     /**
-     * Removes a marker and all that follows it from the list, and returns the entries. Returns none if an older release
-     * has written the MANIFEST since.
+     * Removes a marker and everything after it from the list, and returns the section's entries. Returns none if an
+     * older release has rewritten the MANIFEST since.
      */
     private static List<StoreId> takeSection(List<StoreId> origins, long marker, long generation) {
         for (int i = 0; i < origins.size(); i++) {
@@ -172,15 +174,15 @@ final class ManifestFormat {
         return List.of();
     }
 
-    private static @Nullable KeptChanges kept(List<StoreId> entries) {
+    private static @Nullable RetentionState kept(List<StoreId> entries) {
         if (entries.isEmpty()) {
             return null;
         }
-        List<KeptChanges.Mark> marks = new ArrayList<>();
+        List<RetentionState.Mark> marks = new ArrayList<>();
         for (StoreId entry : entries.subList(1, entries.size())) {
-            marks.add(new KeptChanges.Mark(entry.high(), entry.low()));
+            marks.add(new RetentionState.Mark(entry.high(), entry.low()));
         }
-        return new KeptChanges(entries.get(0).high(), entries.get(0).low(), marks);
+        return new RetentionState(entries.get(0).high(), entries.get(0).low(), marks);
     }
 
     private static History history(List<StoreId> entries) {
@@ -194,7 +196,7 @@ final class ManifestFormat {
     /**
      * Decodes a whole file.
      *
-     * @throws CorruptionException if anything does not verify, or says what cannot be
+     * @throws CorruptionException if a checksum fails or a field is invalid
      * @throws FormatVersionException if a newer release wrote it
      */
     static Manifest decode(ByteBuffer file, String name) {
@@ -233,7 +235,7 @@ final class ManifestFormat {
 
     private static Manifest manifest(ByteBuffer file, String name, List<StoreId> stores, List<ListedSegment> segments) {
         List<StoreId> others = new ArrayList<>(stores.subList(1, stores.size()));
-        KeptChanges kept = kept(takeSection(others, KEPT, FileHeader.id(file)));
+        RetentionState kept = kept(takeSection(others, KEPT, FileHeader.id(file)));
         History history = history(takeSection(others, HISTORY, FileHeader.id(file)));
         try {
             return new Manifest(
@@ -247,7 +249,7 @@ final class ManifestFormat {
                     kept,
                     history);
         } catch (IllegalArgumentException e) {
-            throw impossible(name, BODY_OFFSET, e);
+            throw invalid(name, BODY_OFFSET, e);
         }
     }
 
@@ -275,7 +277,7 @@ final class ManifestFormat {
                     file.getLong(at + 32),
                     file.getLong(at + 40));
         } catch (IllegalArgumentException e) {
-            throw impossible(name, at, e);
+            throw invalid(name, at, e);
         }
     }
 
@@ -285,8 +287,8 @@ final class ManifestFormat {
         }
     }
 
-    private static CorruptionException impossible(String name, int at, IllegalArgumentException e) {
-        return new CorruptionException(name, at, "a list of segments that can be", String.valueOf(e.getMessage()));
+    private static CorruptionException invalid(String name, int at, IllegalArgumentException e) {
+        return new CorruptionException(name, at, "a valid segment list", String.valueOf(e.getMessage()));
     }
 
     private static int checksum(ByteBuffer file, int length) {

@@ -3,15 +3,14 @@ package io.stave.engine.format.manifest;
 import java.security.SecureRandom;
 
 /**
- * The 128 random bits that key a store's fingerprints, so that nobody who chooses keys can choose collisions. It never
- * changes, and is not to be shown: {@link #toString} hides it.
+ * The 128-bit random key of a store's fingerprint hash, which prevents clients from crafting colliding keys. It never
+ * changes and must not be logged, so {@link #toString} hides it.
  *
- * @param first the first eight bytes on disk, as a little-endian number
- * @param second the next eight bytes on disk, as a little-endian number
+ * @param first the first eight bytes on disk, little-endian
+ * @param second the last eight bytes on disk, little-endian
  */
 public record StoreSecret(long first, long second) {
 
-    /** Draws a new secret. */
     public static StoreSecret random() {
         SecureRandom random = new SecureRandom();
         return new StoreSecret(random.nextLong(), random.nextLong());

@@ -1,4 +1,4 @@
-/** The MANIFEST: the list of everything that exists in a store, and how it is replaced in one step. */
+/** The MANIFEST, which lists the segments of a store and is replaced atomically. */
 @NullMarked
 package io.stave.engine.format.manifest;
 

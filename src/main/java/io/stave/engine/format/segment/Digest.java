@@ -1,12 +1,12 @@
 package io.stave.engine.format.segment;
 
 /**
- * A 64-bit digest of a segment: a fold over the stored checksums of its records and sync markers, in file order.
+ * A 64-bit digest of a segment, folded over the stored checksums of its records and sync markers in file order.
  *
- * <p>Each step is a bijection of the state and injective in the checksum. So one changed, lost, added or moved record
- * changes the digest, unless two changes cancel out by chance, 1 in 2<sup>64</sup>. It costs two instructions a record,
- * because the checksums are computed anyway. The appender updates it as it writes and the scanner as it reads; they
- * agree if both have seen the same records.
+ * <p>Each step is a bijection of the state and injective in the checksum, so any changed, lost, added or moved record
+ * changes the digest, unless two changes cancel out (probability 2<sup>-64</sup>). It costs two instructions per
+ * record, since the checksums are computed anyway. The appender and the scanner each compute it, and agree if they saw
+ * the same records.
  */
 public final class Digest {
 
@@ -14,22 +14,20 @@ public final class Digest {
 
     private long state;
 
-    /** Starts the digest of a segment without records. */
+    /** Creates the digest of an empty segment. */
     public Digest(long segmentId) {
         this.state = step(segmentId, (int) (segmentId >>> 32));
     }
 
-    /** Adds the next record or sync marker: its checksum as it is stored, mask included. */
+    /** Adds the stored (masked) checksum of the next record or sync marker. */
     public void add(int storedChecksum) {
         state = step(state, storedChecksum);
     }
 
-    /** The digest of all that was added. */
     public long value() {
         return state;
     }
 
-    /** Takes over the state of another digest. */
     void set(Digest other) {
         state = other.state;
     }

@@ -3,8 +3,8 @@ package io.stave.engine.format.segment;
 import java.nio.ByteBuffer;
 
 /**
- * A verified record, in a window over the file. The same object is used for one record after the other: it and its
- * buffer are valid only until the visitor returns.
+ * A flyweight view of a verified record. The instance is reused, so it and its buffer are valid only until the visitor
+ * returns.
  */
 public final class RecordCursor {
 
@@ -33,7 +33,7 @@ public final class RecordCursor {
         return offset;
     }
 
-    /** The bytes of the whole record. */
+    /** The length of the whole record, including its header. */
     public int length() {
         return length;
     }
@@ -43,7 +43,6 @@ public final class RecordCursor {
         return kind;
     }
 
-    /** Whether the record is a tombstone. */
     public boolean tombstone() {
         return kind == RecordFormat.TOMBSTONE;
     }
@@ -53,12 +52,10 @@ public final class RecordCursor {
         return flags;
     }
 
-    /** The sequence. */
     public long sequence() {
         return RecordFormat.sequence(buffer, position);
     }
 
-    /** Whether the record has an expiry. */
     public boolean hasExpiry() {
         return (flags & RecordFormat.EXPIRY) != 0;
     }
@@ -68,17 +65,15 @@ public final class RecordCursor {
         return hasExpiry() ? RecordFormat.expiry(buffer, position) : 0;
     }
 
-    /** The bytes of the key. */
     public int keyLength() {
         return keyLength;
     }
 
-    /** The bytes of the value. */
     public int valueLength() {
         return RecordFormat.valueLength(buffer, position);
     }
 
-    /** The memory the record lies in, little-endian, for absolute access by the visiting thread; not to be changed. */
+    /** The little-endian buffer that holds the record. For absolute reads by the visiting thread only. */
     public ByteBuffer buffer() {
         return buffer;
     }

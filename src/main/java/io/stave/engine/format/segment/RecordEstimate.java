@@ -5,34 +5,27 @@ import io.stave.engine.io.StoreDirectory;
 import io.stave.engine.io.StoreId;
 import java.io.IOException;
 
-/** Estimates from the beginning of a segment how many records it has and how long their keys are. Not thread-safe. */
+/** Estimates the record count and total key size of a segment by sampling its beginning. Not thread-safe. */
 public final class RecordEstimate {
 
     private static final int SAMPLE = 256 * 1024;
 
     private final SegmentScanner scanner = new SegmentScanner();
 
-    /** Creates an estimator. */
     public RecordEstimate() {}
 
-    /**
-     * An estimate.
-     *
-     * @param records the number of records
-     * @param keyBytes the sum of the lengths of their keys
-     */
+    /** The estimated number of records and total length of their keys. */
     public record Estimate(long records, long keyBytes) {
-        /** No records. */
         public static final Estimate NONE = new Estimate(0, 0);
     }
 
     /**
-     * Reads the beginning of a segment, at least to the end of a batch. Damage is not reported.
+     * Samples the beginning of a segment, covering at least one complete batch. Corrupt records are not reported.
      *
-     * @param length of the segment, in bytes; a shorter file is read to its end
-     * @throws IOException if the file does not exist or cannot be read
-     * @throws io.stave.CorruptionException if its header does not verify
-     * @throws io.stave.FormatVersionException if a newer release wrote it
+     * @param length the segment length in bytes; a shorter file is read to its end
+     * @throws IOException if the file is missing or unreadable
+     * @throws io.stave.CorruptionException if the header is corrupt
+     * @throws io.stave.FormatVersionException if a newer release wrote the file
      */
     public Estimate of(StoreDirectory directory, StoreId storeId, long id, long length) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(id))) {

@@ -12,24 +12,24 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one record through the mapping of a segment: copies it first, then verifies the copy (I9).
+ * Reads single records from a memory-mapped segment, copying each one before verifying it (I9).
  *
- * <p>A checksum over mapped memory would run in an intrinsic, in which a page that the disk cannot deliver kills the
- * JVM. During a copy it raises an error that can be caught. The lengths in the record are not trusted beyond the length
- * in the keydir.
+ * <p>Checksumming the mapping directly would run in an intrinsic, where an I/O error on a page crashes the JVM. During
+ * a copy, the same fault raises a catchable error. The lengths in a record are trusted only up to the length in the
+ * keydir.
  *
- * <p>Reusable, not thread-safe: one reader for each thread. Must be used inside a reader epoch.
+ * <p>Reusable but not thread-safe, so each thread has its own. Must be used inside a reader epoch.
  */
 public final class RecordReader {
 
     private static final int CHUNK = 8 * 1024;
 
     /**
-     * Records up to this length are copied as a whole, and the value again out of that copy. The second copy stays in
-     * the nearest cache and saves more than it costs: there is one call of each kind instead of two, the value need not
-     * be zeroed first, and the header need not be read before the rest is copied.
+     * Records up to this length are copied whole, and the value is then copied out of that buffer. The second copy hits
+     * the L1 cache and is a net win: it takes one read and one checksum call instead of two, avoids zeroing the value
+     * array, and does not wait for the header to be parsed.
      */
-    private static final int WHOLE = 4 * 1024;
+    private static final int MAX_SINGLE_COPY = 4 * 1024;
 
     private byte[] head = new byte[512];
     private ByteBuffer headView = ByteBuffer.wrap(head).order(ByteOrder.LITTLE_ENDIAN);
@@ -39,12 +39,12 @@ public final class RecordReader {
     private long expiry;
     private int headLength;
 
-    /** The sequence of the record read last. */
+    /** The sequence of the last record read. */
     public long sequence() {
         return sequence;
     }
 
-    /** The expiry of the record read last, in epoch milliseconds, or {@link RecordFormat#NO_EXPIRY}. */
+    /** The expiry of the last record read, in epoch milliseconds, or {@link RecordFormat#NO_EXPIRY}. */
     public long expiry() {
         return expiry;
     }
@@ -52,16 +52,16 @@ public final class RecordReader {
     /**
      * Returns a copy of the value of the record at {@code offset}.
      *
-     * @throws CorruptionException if the record does not verify
-     * @throws KeyCollisionException if the record verifies but holds another key
-     * @throws StoreIOException if the file system cannot deliver the bytes
+     * @throws CorruptionException if the record is corrupt
+     * @throws KeyCollisionException if the record is valid but has a different key
+     * @throws StoreIOException on an I/O error
      */
     public byte[] value(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
         try {
             ByteBuffer bytes = segment.bytes();
             readHead(segment, bytes, offset, length, keyLength);
             crc.reset();
-            if (length <= WHOLE) {
+            if (length <= MAX_SINGLE_COPY) {
                 crc.update(head, RecordFormat.CHECKED_FROM, length - RecordFormat.CHECKED_FROM);
                 checkCrc(segment, offset);
                 checkKey(segment, offset, key, keyOffset, keyLength);
@@ -80,15 +80,15 @@ public final class RecordReader {
     }
 
     /**
-     * Verifies the record at {@code offset} without keeping its value; {@link #sequence()} and {@link #expiry()} are
-     * set. Throws as {@link #value}.
+     * Verifies a record without copying out its value, and sets {@link #sequence()} and {@link #expiry()}. Throws like
+     * {@link #value}.
      */
     public void verify(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
         try {
             ByteBuffer bytes = segment.bytes();
             readHead(segment, bytes, offset, length, keyLength);
             crc.reset();
-            if (length <= WHOLE) {
+            if (length <= MAX_SINGLE_COPY) {
                 crc.update(head, RecordFormat.CHECKED_FROM, length - RecordFormat.CHECKED_FROM);
             } else {
                 crc.update(head, RecordFormat.CHECKED_FROM, headLength - RecordFormat.CHECKED_FROM);
@@ -101,7 +101,7 @@ public final class RecordReader {
         }
     }
 
-    /** Verifies the record at {@code offset}, whatever its key, and returns its sequence. Throws as {@link #value}. */
+    /** Verifies a record without checking its key, and returns its sequence. Throws like {@link #value}. */
     public long sequence(Segment segment, int offset, int length) {
         try {
             ByteBuffer bytes = segment.bytes();
@@ -115,7 +115,7 @@ public final class RecordReader {
         }
     }
 
-    /** Verifies the record at {@code offset}, whatever its key, and returns its value. Throws as {@link #value}. */
+    /** Verifies a record without checking its key, and returns its value. Throws like {@link #value}. */
     public byte[] value(Segment segment, int offset, int length) {
         try {
             ByteBuffer bytes = segment.bytes();
@@ -130,7 +130,7 @@ public final class RecordReader {
         }
     }
 
-    /** Verifies the record at {@code offset}, whatever its key, and returns a copy of it. Throws as {@link #value}. */
+    /** Verifies a record without checking its key, and returns a copy. Throws like {@link #value}. */
     public RecordCursor copy(Segment segment, int offset, int length) {
         try {
             ByteBuffer bytes = segment.bytes();
@@ -153,9 +153,8 @@ public final class RecordReader {
     }
 
     /**
-     * Whether the record at {@code offset} has this sequence. If the header says so, it is believed without a checksum,
-     * because damage does not produce the right sequence by chance. If it says otherwise, the record must verify.
-     * Throws as {@link #value}.
+     * Whether the record at {@code offset} has the expected sequence. A match is accepted without a checksum, since
+     * corruption will not produce the expected value by chance. A mismatch is verified. Throws like {@link #value}.
      */
     public boolean hasSequence(Segment segment, int offset, int length, long expected) {
         try {
@@ -167,8 +166,8 @@ public final class RecordReader {
     }
 
     /**
-     * Verifies the record and lends its value out of the mapping, which is not freed before the loan is closed. Throws
-     * as {@link #value}.
+     * Verifies a record and returns a zero-copy view of its value, which pins the mapping until the loan is closed.
+     * Throws like {@link #value}.
      */
     public Loan lend(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
         verify(segment, offset, length, key, keyOffset, keyLength);
@@ -177,27 +176,27 @@ public final class RecordReader {
     }
 
     /**
-     * A value in a mapping.
+     * A value borrowed from a mapping.
      *
-     * @param value read-only, big-endian; not to be used after the loan was closed
-     * @param sequence the sequence of the record
-     * @param lender the mapping
+     * @param value a read-only, big-endian view, invalid once the loan is closed
+     * @param sequence the record's sequence
+     * @param lender the pinned mapping
      */
     public record Loan(ByteBuffer value, long sequence, Mapping lender) implements AutoCloseable {
-        /** Gives the value back; called once. */
+        /** Unpins the mapping. Must be called only once. */
         @Override
         public void close() {
-            lender.giveBack();
+            lender.endLoan();
         }
     }
 
     /**
-     * Copies header, expiry and key, or all of a short record. Fails unless the lengths in the record are those that
-     * the keydir and the caller know.
+     * Copies the header, expiry and key, or all of a short record. Throws unless the record's lengths match those from
+     * the keydir and the caller.
      */
     private void readHead(Segment segment, ByteBuffer bytes, int offset, int length, int keyLength) {
         checkInside(segment, bytes, offset, length);
-        int wanted = length <= WHOLE
+        int wanted = length <= MAX_SINGLE_COPY
                 ? length
                 : Math.min(length, RecordFormat.HEADER_LENGTH + RecordFormat.EXPIRY_LENGTH + keyLength);
         if (wanted > head.length) {
@@ -229,8 +228,8 @@ public final class RecordReader {
             throw new CorruptionException(
                     segment.name(),
                     offset,
-                    "a record of " + length + " bytes inside the " + bytes.limit() + " mapped ones",
-                    "a location that leaves them",
+                    "a record of " + length + " bytes within the " + bytes.limit() + " mapped bytes",
+                    "a location outside the mapping",
                     "Close the store and reopen it: recovery rebuilds the keydir.");
         }
     }
@@ -251,7 +250,7 @@ public final class RecordReader {
     }
 
     /**
-     * Finds out why the lengths differ: the record is damaged, or it is valid and belongs to another key with the same
+     * Diagnoses a length mismatch: either the record is corrupt, or it belongs to another key with the same
      * fingerprint.
      */
     private RuntimeException mismatch(
@@ -265,8 +264,8 @@ public final class RecordReader {
         return damaged(
                 segment,
                 offset,
-                "a record of " + length + " bytes with a key of " + keyLength,
-                "one that claims " + claimed + " bytes with a key of " + claimedKey);
+                "a record of " + length + " bytes with key length " + keyLength,
+                "one that claims " + claimed + " bytes with key length " + claimedKey);
     }
 
     private void updateByChunks(ByteBuffer bytes, int from, int length) {
@@ -295,7 +294,7 @@ public final class RecordReader {
     private static StoreIOException unreadable(Segment segment, long offset, int length, InternalError e) {
         return new StoreIOException(
                 segment.name() + ": the " + length + " bytes at offset " + offset
-                        + " cannot be read; the disk failed or somebody truncated the file",
+                        + " cannot be read; the disk failed or the file was truncated",
                 new IOException(e));
     }
 

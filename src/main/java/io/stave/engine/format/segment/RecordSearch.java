@@ -5,20 +5,20 @@ import io.stave.engine.io.StoreId;
 import java.io.IOException;
 
 /**
- * Searches for the next record behind damage at each byte, because nothing tells where it begins. The checksum depends
- * on the place ({@link io.stave.engine.io.ChecksumMask}), so the copy of a record in a value is never taken for one.
- * Only repairs use this: no recovery trusts what lies behind a gap.
+ * Resynchronizes after a corrupt region by trying every byte offset for a valid record. Checksums are
+ * position-dependent ({@link io.stave.engine.io.ChecksumMask}), so a record embedded in a value never matches. Used
+ * only by repair: recovery never trusts data after a gap.
  */
 public final class RecordSearch {
 
     private RecordSearch() {}
 
     /**
-     * Returns the offset of the first record or sync marker that verifies, or {@code to} if there is none.
+     * Returns the offset of the first valid record or sync marker, or {@code to} if there is none.
      *
-     * @param from where to begin, at any byte
-     * @param to where to end, at the latest at the end of the file
-     * @param greatest the largest possible sequence: bytes that claim a larger one are skipped
+     * @param from the start offset, which need not be a record boundary
+     * @param to the end offset, capped at the file length
+     * @param greatest the highest possible sequence; candidates above it are skipped
      * @throws IOException if the file cannot be read
      */
     public static long next(ReadableFile file, StoreId storeId, long segmentId, long from, long to, long greatest)

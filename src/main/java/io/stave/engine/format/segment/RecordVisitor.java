@@ -2,15 +2,15 @@ package io.stave.engine.format.segment;
 
 import java.io.IOException;
 
-/** Takes the records of a segment in file order. */
+/** Receives the records of a segment in file order. */
 @FunctionalInterface
 public interface RecordVisitor {
 
     /**
-     * Called for each record that has been verified and whose batch is complete.
+     * Called for each verified record of a complete batch.
      *
-     * @param record the record; it and its buffer are valid only during the call
-     * @throws IOException to end the walk; the scanner passes it on
+     * @param record valid, along with its buffer, only during the call
+     * @throws IOException to abort the scan; the scanner rethrows it
      */
     void record(RecordCursor record) throws IOException;
 }

@@ -8,20 +8,20 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A window over a segment in which one record or sync marker after the other is loaded and verified, without a mapping.
+ * A sliding read buffer that loads and verifies the records of a segment without mapping it.
  *
- * <p>A length is used only if its checksum is right (I4). Until then it merely selects the bytes to check. It is
- * compared first with what a record may have and with the rest of the file, so that a wrong one costs no memory. If a
- * record does not verify, nothing tells where the next one begins.
+ * <p>A length is trusted only after its checksum passes (I4). Before that it only selects the bytes to check, and is
+ * first bounded by the maximum record length and the rest of the file, so a corrupt length cannot cause a huge
+ * allocation. After a corrupt record, the start of the next one is unknown.
  *
- * <p>Reusable for other segments, to save the allocation; not thread-safe.
+ * <p>Reusable across segments to avoid reallocation. Not thread-safe.
  */
 final class RecordWindow {
 
-    /** Returned by {@link #load} if there is no record: zeros, or fewer bytes than a record has. */
+    /** Returned by {@link #load} for zero fill, or when less than a record header remains. */
     static final int NOTHING = 0;
 
-    /** Returned by {@link #load} for damage, which {@link #reason()} describes. */
+    /** Returned by {@link #load} for a corrupt record; see {@link #reason()}. */
     static final int DAMAGE = -1;
 
     private final FileWindow window = new FileWindow();
@@ -29,13 +29,14 @@ final class RecordWindow {
     private long maskSeed;
     private long limit;
 
-    // Describe the last damage.
+    // Details of the last corrupt record.
     private int storedChecksum;
     private int computedChecksum;
     private String reason = "";
 
     /**
-     * Turns to the first {@code newLimit} bytes of a segment; {@code newMaskSeed} is its {@link RecordFormat#maskSeed}.
+     * Switches to the first {@code newLimit} bytes of a segment whose {@link RecordFormat#maskSeed} is
+     * {@code newMaskSeed}.
      */
     void open(ReadableFile file, long newMaskSeed, long newLimit) {
         maskSeed = newMaskSeed;
@@ -46,18 +47,18 @@ final class RecordWindow {
         window.open(file, newLimit);
     }
 
-    /** Forgets the file, which stays open, and lets the memory be garbage collected. */
+    /** Drops the buffer and the reference to the file, without closing the file. */
     void close() {
         window.close();
     }
 
     /**
-     * Loads the record or sync marker at {@code at}; returns its length if it lies below the limit and verifies, else
+     * Loads and verifies the record or sync marker at {@code at}, which must end within the limit. Returns its length,
      * {@link #NOTHING} or {@link #DAMAGE}.
      */
     int load(long at) throws IOException {
         if (!window.load(at, (int) Math.min(RecordFormat.HEADER_LENGTH, limit - at))) {
-            return damage("the end of the file, which became shorter while it was read");
+            return damage("the end of the file, which was truncated during the read");
         }
         if (limit - at < RecordFormat.HEADER_LENGTH || zeroHeader(at)) {
             return NOTHING;
@@ -68,12 +69,12 @@ final class RecordWindow {
         int flags = RecordFormat.flags(buffer, position);
         int keyLength = RecordFormat.keyLength(buffer, position);
         int valueLength = RecordFormat.valueLength(buffer, position);
-        if (!RecordFormat.legal(kind, flags, RecordFormat.sequence(buffer, position), keyLength, valueLength)) {
+        if (!RecordFormat.isValid(kind, flags, RecordFormat.sequence(buffer, position), keyLength, valueLength)) {
             return damage("a header that claims " + RecordFormat.describe(kind, flags, keyLength, valueLength));
         }
         int length = RecordFormat.length(keyLength, valueLength, (flags & RecordFormat.EXPIRY) != 0);
         if (!window.load(at, length)) {
-            return damage("a header that claims " + length + " bytes where " + (limit - at) + " are left");
+            return damage("a header that claims " + length + " bytes with only " + (limit - at) + " left");
         }
         int computed = RecordFormat.checksum(crc, window.buffer(), window.position(at), length)
                 ^ ChecksumMask.at(maskSeed, at);
@@ -81,17 +82,17 @@ final class RecordWindow {
         if (computed != stored) {
             storedChecksum = stored;
             computedChecksum = computed;
-            return damage("a record of " + length + " bytes that does not verify");
+            return damage("a record of " + length + " bytes with a bad checksum");
         }
         return length;
     }
 
-    /** Keeps all records from {@code at} on in the window, if they fit. */
+    /** Retains all records from {@code at} onward in the window, if they fit. */
     void keep(long at) {
         window.keep(at);
     }
 
-    /** Whether everything that was loaded from {@code at} on is still in the window. */
+    /** Whether everything loaded from {@code at} onward is still in the window. */
     boolean holdsSince(long at) {
         return window.reachesBackTo(at);
     }
@@ -105,37 +106,37 @@ final class RecordWindow {
                 RecordFormat.keyLength(buffer, position), RecordFormat.valueLength(buffer, position), expiry);
     }
 
-    /** Loads bytes that need not be a record; returns false if the limit or the end of the file comes first. */
+    /** Loads raw bytes. Returns false if they extend past the limit or the end of the file. */
     boolean loadRaw(long at, int length) throws IOException {
         return window.load(at, length);
     }
 
-    /** The memory of the window, little-endian, for absolute access. Each load may replace it. */
+    /** The window's little-endian buffer, for absolute access. Any load may replace it. */
     ByteBuffer buffer() {
         return window.buffer();
     }
 
-    /** Where the byte at {@code offset} of the file lies in {@link #buffer()}. */
+    /** Translates a file offset to a position in {@link #buffer()}. */
     int position(long offset) {
         return window.position(offset);
     }
 
-    /** The offset after the last visible byte. */
+    /** The file offset just past the last loaded byte. */
     long end() {
         return window.end();
     }
 
-    /** The checksum stored in a damaged record, with its mask; 0 if none was compared. */
+    /** The masked checksum stored in the corrupt record, or 0 if no checksum was compared. */
     int storedChecksum() {
         return storedChecksum;
     }
 
-    /** The right checksum of that record; equal to the stored one if none was compared. */
+    /** The checksum computed for the corrupt record. Equals the stored one if no checksum was compared. */
     int computedChecksum() {
         return computedChecksum;
     }
 
-    /** What the damage is, in words. */
+    /** A description of the corruption. */
     String reason() {
         return reason;
     }

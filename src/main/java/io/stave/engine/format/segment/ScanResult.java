@@ -1,19 +1,19 @@
 package io.stave.engine.format.segment;
 
 /**
- * The result of a walk over a segment, by which recovery distinguishes a torn end from corruption (I4).
+ * The result of scanning a segment, which recovery uses to tell a torn tail from corruption (I4).
  *
- * @param end the offset behind the last complete batch or sync marker
- * @param stoppedAt the offset at which the walk ended; larger than {@code end} in the middle of a batch
- * @param digest the {@link Digest} over the records and sync markers below {@code end}
- * @param minSequence the smallest sequence below {@code end}, or {@link Long#MAX_VALUE} if there is no record
- * @param maxSequence the largest sequence below {@code end}, or 0 if there is no record
- * @param records the number of records below {@code end}, without sync markers
- * @param synced the largest offset that a sync marker below {@code end} vouches for, or 0
- * @param stop why the walk ended
- * @param storedChecksum the checksum stored at {@code stoppedAt}, with its mask; 0 if none was compared
- * @param computedChecksum the right one; equal to the stored one if none was compared
- * @param reason what was found at {@code stoppedAt}, in words
+ * @param end the offset just past the last complete batch or sync marker
+ * @param stoppedAt the offset at which the scan stopped; greater than {@code end} if that was inside a batch
+ * @param digest the {@link Digest} of the records and sync markers before {@code end}
+ * @param minSequence the lowest sequence before {@code end}, or {@link Long#MAX_VALUE} if there are no records
+ * @param maxSequence the highest sequence before {@code end}, or 0 if there are no records
+ * @param records the number of records before {@code end}, excluding sync markers
+ * @param synced the highest synced offset recorded by a sync marker before {@code end}, or 0
+ * @param stop why the scan stopped
+ * @param storedChecksum the masked checksum stored at {@code stoppedAt}, or 0 if none was compared
+ * @param computedChecksum the computed checksum; equals the stored one if none was compared
+ * @param reason a description of what was found at {@code stoppedAt}
  */
 public record ScanResult(
         long end,
@@ -28,33 +28,33 @@ public record ScanResult(
         int computedChecksum,
         String reason) {
 
-    /** Why a walk ended. */
+    /** Why a scan stopped. */
     public enum Stop {
-        /** The log reaches the limit exactly. */
+        /** The log ends exactly at the limit. */
         LIMIT,
-        /** The file ends behind the last record, or has only zeros up to the limit: a valid end. */
+        /** The last record is followed by the end of the file, or by zeros up to the limit. This is a valid end. */
         ZEROS,
-        /** There is something else than a record and zeros: a torn write or corruption. Sync markers tell which. */
+        /** Neither a record nor zeros: a torn write or corruption. Sync markers determine which. */
         DAMAGE,
-        /** There is a valid record whose sequence is too small: it was left over by an earlier writer. */
+        /** A valid record with too low a sequence, left over from an earlier writer. */
         STALE,
-        /** As {@link #LIMIT} or {@link #ZEROS}, but the last batch is not complete. */
+        /** Like {@link #LIMIT} or {@link #ZEROS}, but the last batch is incomplete. */
         UNFINISHED_BATCH
     }
 
-    /** Whether the log ends in a valid way: at the limit or in zeros. */
+    /** Whether the log ends cleanly, at the limit or in zeros. */
     public boolean clean() {
         return stop == Stop.LIMIT || stop == Stop.ZEROS;
     }
 
-    /** What should have been at {@link #stoppedAt()}, for an exception. */
+    /** Describes what was expected at {@link #stoppedAt()}, for an error message. */
     public String expected() {
         return storedChecksum != computedChecksum
                 ? String.format("a record with checksum %08x", storedChecksum)
                 : "the next record, or the end of the log";
     }
 
-    /** What was there, for an exception. */
+    /** Describes what was found, for an error message. */
     public String actual() {
         return storedChecksum != computedChecksum
                 ? String.format("bytes whose checksum is %08x", computedChecksum)

@@ -7,24 +7,23 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A segment of the store for readers: its mapping, state and figures.
+ * The in-memory state of a segment: its read mapping, lifecycle state and statistics.
  *
- * <p>There is one object for a segment, from its creation until it is retired. While the segment is active, longer
- * mappings replace the first one. A location is published only after a mapping that covers it was set, so a reader that
- * has found a location can read the record.
+ * <p>One instance represents the segment from creation to retirement. An active segment is remapped as it grows. A
+ * location is published only after a mapping that covers it has been installed, so a reader can always read a location
+ * that it has found.
  *
- * <p>Id and name never change. Mapping, state and range are volatile and written by one thread at a time, the leader of
- * the write path and later the sealer. The byte counters are atomic, and written by the leader and by merges.
+ * <p>The id and name are immutable. The mapping, state and sequence range are volatile and have one writer at a time:
+ * the write leader, and later the sealer. The byte counters are atomic, since both the leader and merges update them.
  */
 public final class Segment {
 
-    /** The state of a segment. */
     public enum State {
-        /** Appended to, or waiting to be sealed: only sync markers tell how much of it is synced. */
+        /** Being appended to, or waiting to be sealed. Only sync markers record how much of it is synced. */
         ACTIVE,
-        /** Forced, and listed in the MANIFEST with length and digest; it never changes again. */
+        /** Synced, immutable, and listed in the MANIFEST with its length and digest. */
         SEALED,
-        /** Removed without ever having a record. */
+        /** Removed without ever holding a record. */
         DROPPED
     }
 
@@ -42,7 +41,7 @@ public final class Segment {
     private volatile long minSequence;
     private volatile long maxSequence;
     private volatile boolean damaged;
-    private volatile boolean tombstonesJudged;
+    private volatile boolean tombstonesEvaluated;
 
     private final AtomicLong tombstoneDebt = new AtomicLong();
     private final AtomicLong liveBytes = new AtomicLong();
@@ -50,7 +49,7 @@ public final class Segment {
     private final AtomicLong hintBytes = new AtomicLong();
     private final AtomicLong expiredBytes = new AtomicLong();
     private final AtomicLong earliestExpiry = new AtomicLong(NO_EXPIRY);
-    private volatile boolean holdsExpiries;
+    private volatile boolean hasExpiries;
     private volatile long sweepNotBefore = Long.MIN_VALUE;
 
     private Segment(StoreId storeId, long id, Mapping mapping, State state) {
@@ -61,7 +60,7 @@ public final class Segment {
         this.state = state;
     }
 
-    /** Returns an active segment without records, whose sequences will be at least {@code baseSequence}. */
+    /** Returns an empty active segment whose sequences will be at least {@code baseSequence}. */
     static Segment active(StoreId storeId, long id, Mapping mapping, long baseSequence) {
         Segment segment = new Segment(storeId, id, mapping, State.ACTIVE);
         segment.length = SegmentHeader.LENGTH;
@@ -69,16 +68,13 @@ public final class Segment {
         return segment;
     }
 
-    /** The log goes on here with {@code firstSequence}, which is a closer bound than at the creation. */
+    /** Tightens the lower sequence bound when the log rolls over to this segment. */
     void begin(long firstSequence) {
         minSequence = firstSequence;
         maxSequence = firstSequence - 1;
     }
 
-    /**
-     * Returns a sealed segment as the MANIFEST describes it, read through {@code mapping}, which covers {@code length}
-     * bytes.
-     */
+    /** Returns a sealed segment from its MANIFEST entry. The mapping must cover {@code length} bytes. */
     public static Segment sealed(
             StoreId storeId,
             long id,
@@ -98,7 +94,7 @@ public final class Segment {
     }
 
     /**
-     * Returns a segment that another process appends to, of which the first {@code length} bytes are synced and mapped.
+     * Returns a segment that another process is appending to, whose first {@code length} bytes are synced and mapped.
      */
     public static Segment synced(
             StoreId storeId, long id, Mapping mapping, long length, long minSequence, long maxSequence) {
@@ -109,12 +105,12 @@ public final class Segment {
         return segment;
     }
 
-    /** The id, never used by another segment of the store. */
+    /** The segment id, which is never reused within a store. */
     public long id() {
         return id;
     }
 
-    /** The id as the keydir keeps it. */
+    /** The id as stored in the keydir. */
     public int handle() {
         return (int) id;
     }
@@ -124,34 +120,31 @@ public final class Segment {
         return name;
     }
 
-    /** The store this segment belongs to; it seeds the checksums. */
+    /** The id of the store that wrote this segment, which seeds its checksums. */
     public StoreId storeId() {
         return storeId;
     }
 
-    /**
-     * About how many bytes the entries of a hint will take that is still to be written; 0 if there is none to write.
-     */
+    /** The estimated size of the entries of the hint file that is yet to be written, or 0 if none is pending. */
     public long hintBytes() {
         return hintBytes.get();
     }
 
-    /** Adds the hint entries of records that were appended or found. */
+    /** Accounts for the hint entries of appended or recovered records. */
     public void addHintBytes(long bytes) {
         hintBytes.addAndGet(bytes);
     }
 
-    /** The hint was written, or will not be. */
-    public void hintEnded() {
+    /** Records that the hint file has been written or abandoned. */
+    public void clearPendingHint() {
         hintBytes.set(0);
     }
 
-    /** The state. */
     public State state() {
         return state;
     }
 
-    /** The bytes in use, header included: everything below was appended. */
+    /** The used length, including the header. */
     public long length() {
         return length;
     }
@@ -161,147 +154,148 @@ public final class Segment {
         return digest;
     }
 
-    /** No record here has a smaller sequence. */
+    /** A lower bound on the sequences in this segment. */
     public long minSequence() {
         return minSequence;
     }
 
-    /** No record here has a larger sequence. */
+    /** An upper bound on the sequences in this segment. */
     public long maxSequence() {
         return maxSequence;
     }
 
-    /** Whether a merge found a record here that does not verify (I7). */
+    /** Whether a merge has found a corrupt record in this segment (I7). */
     public boolean damaged() {
         return damaged;
     }
 
-    /** Whether a merge has decided that the tombstones here must stay, and no older segment was merged since. */
-    public boolean tombstonesJudged() {
-        return tombstonesJudged;
+    /**
+     * Whether a merge found that this segment's tombstones are still needed, and no older segment has been merged
+     * since.
+     */
+    public boolean tombstonesEvaluated() {
+        return tombstonesEvaluated;
     }
 
     /**
-     * Whether judging the tombstones again can pay: there are some, and the garbage that they may have been kept for
-     * has been reclaimed, or as many bytes of other segments.
+     * Whether this segment has tombstones worth re-evaluating: the garbage that they may have been shadowing, or an
+     * equal amount in other segments, has been reclaimed.
      */
     public boolean tombstonesDue() {
         return tombstoneBytes.get() > 0 && tombstoneDebt.get() <= 0;
     }
 
     /**
-     * A merge has decided that the tombstones here must stay. Judging them again can pay when {@code debt} bytes of
-     * older segments were reclaimed.
+     * Records that the tombstones are still needed, and worth re-evaluating once {@code debt} bytes of older segments
+     * have been reclaimed.
      */
-    public void judgeTombstones(long debt) {
-        tombstonesJudged = true;
+    public void markTombstonesEvaluated(long debt) {
+        tombstonesEvaluated = true;
         tombstoneDebt.set(debt);
     }
 
-    /** A merge has reclaimed {@code bytes} of older segments, for which tombstones here may have been kept. */
+    /**
+     * Records that a merge reclaimed {@code bytes} from older segments, which tombstones here may have been shadowing.
+     */
     public void olderReclaimed(long bytes) {
-        tombstonesJudged = false;
+        tombstonesEvaluated = false;
         tombstoneDebt.addAndGet(-bytes);
     }
 
-    /** The bytes of the records that the keydir points at. */
+    /** The total size of the records that the keydir points to. */
     public long liveBytes() {
         return liveBytes.get();
     }
 
-    /** The bytes of the tombstones. */
     public long tombstoneBytes() {
         return tombstoneBytes.get();
     }
 
-    /** The bytes of garbage: replaced and deleted records, and sync markers. */
+    /** The total size of overwritten and deleted records and of sync markers. */
     public long deadBytes() {
         return Math.max(0, length - SegmentHeader.LENGTH - liveBytes.get() - tombstoneBytes.get());
     }
 
-    /** Counts a record that the keydir points at from now on. */
+    /** Accounts for a record that the keydir now points to. */
     public void addLive(long recordLength) {
         liveBytes.addAndGet(recordLength);
     }
 
-    /** Counts a record that the keydir no longer points at. */
+    /** Accounts for a record that the keydir no longer points to. */
     public void removeLive(int recordLength) {
         liveBytes.addAndGet(-recordLength);
     }
 
-    /** Counts a tombstone. */
     public void addTombstone(long recordLength) {
         tombstoneBytes.addAndGet(recordLength);
     }
 
-    /** The part of the garbage that are expired records. */
+    /** The part of the dead bytes that consists of expired records. */
     public long expiredBytes() {
         return expiredBytes.get();
     }
 
-    /** A record has expired, and the keydir no longer points at it. */
+    /** Accounts for an expired record that was removed from the keydir. */
     public void expired(int recordLength) {
         removeLive(recordLength);
         expiredBytes.addAndGet(recordLength);
     }
 
     /**
-     * Notes that a record expires, in epoch milliseconds. Called when the keydir already points at it, so that no sweep
-     * misses it. Returns whether it is the first since the segment was created or swept.
+     * Registers a record's expiry, in epoch milliseconds. Must be called after the keydir points to the record, so that
+     * no sweep misses it. Returns whether it is the first expiry since the segment was created or swept.
      */
-    public boolean expires(long expiry) {
-        if (!holdsExpiries) {
-            holdsExpiries = true;
+    public boolean registerExpiry(long expiry) {
+        if (!hasExpiries) {
+            hasExpiries = true;
         }
         return expiry < earliestExpiry.get() && earliestExpiry.getAndAccumulate(expiry, Math::min) == NO_EXPIRY;
     }
 
-    /** Whether any record here expires or has expired. */
-    public boolean holdsExpiries() {
-        return holdsExpiries;
+    /** Whether any record in this segment has an expiry. */
+    public boolean hasExpiries() {
+        return hasExpiries;
     }
 
-    /** No live record here expires before this, in epoch milliseconds; {@link #NO_EXPIRY} if none does. */
+    /** A lower bound on the expiries of live records, in epoch milliseconds, or {@link #NO_EXPIRY}. */
     public long earliestExpiry() {
         return earliestExpiry.get();
     }
 
-    /** When a sweep of this segment pays, in epoch milliseconds; {@link #NO_EXPIRY} if never. */
+    /** When this segment is next worth sweeping, in epoch milliseconds, or {@link #NO_EXPIRY} for never. */
     public long sweepDue() {
         return Math.max(sweepNotBefore, earliestExpiry.get());
     }
 
-    /** Begins a sweep, which will find all expiries noted before; returns the {@link #earliestExpiry} until then. */
+    /** Starts a sweep, which will see every expiry registered so far. Returns the previous {@link #earliestExpiry}. */
     public long beginSweep() {
         return earliestExpiry.getAndSet(NO_EXPIRY);
     }
 
-    /** The next sweep of this sealed segment does not pay before this. */
+    /** Defers the next sweep of this sealed segment until {@code millis}. */
     public void sweepNotBefore(long millis) {
         sweepNotBefore = millis;
     }
 
-    /** Marks the segment as damaged. */
     public void markDamaged() {
         damaged = true;
     }
 
-    /** The segment had no records and was removed. */
+    /** Marks an empty segment as removed. */
     public void drop() {
         state = State.DROPPED;
     }
 
-    /** The mapped bytes, for absolute access inside a reader epoch only. */
+    /** The mapped bytes. For absolute access inside a reader epoch only. */
     ByteBuffer bytes() {
         return mapping.buffer();
     }
 
-    /** The mapping for reads. */
     public Mapping mapping() {
         return mapping;
     }
 
-    /** Replaces the mapping by a longer one; returns the old one, to be released when its readers have left. */
+    /** Installs a longer mapping. Returns the old one, which must be released once its readers have left. */
     Mapping remap(Mapping longer) {
         Mapping previous = mapping;
         mapping = longer;
@@ -315,8 +309,7 @@ public final class Segment {
     }
 
     /**
-     * More of a {@link #synced} segment is synced and mapped; returns the old mapping, to be released when its readers
-     * have left.
+     * Extends a {@link #synced} segment. Returns the old mapping, which must be released once its readers have left.
      */
     public Mapping markSynced(Mapping longer, long newLength, long newMaxSequence) {
         Mapping previous = remap(longer);
@@ -324,14 +317,13 @@ public final class Segment {
         return previous;
     }
 
-    /** The segment was forced and the MANIFEST lists it as sealed. */
+    /** Records that the segment has been synced and the MANIFEST lists it as sealed. */
     public void seal(long sealedDigest) {
         digest = sealedDigest;
-        hintEnded();
+        clearPendingHint();
         state = State.SEALED;
     }
 
-    /** The figures for users. */
     public SegmentStats stats() {
         return new SegmentStats(
                 id,

@@ -15,27 +15,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write side of an active segment: appends through a channel, forces, and keeps the readable {@link Segment} mapped
- * ahead of the data.
+ * The write side of an active segment. Appends, syncs, and keeps the {@link Segment}'s read mapping ahead of the data.
  *
- * <p>The file is extended ahead of the data, because a mapping must not reach beyond the end of its file and should not
- * be made again for each record. It grows in steps that double up to an eighth of the capacity, or end with a whole
- * block of the page cache; zeros at the end are valid (I4). Bytes are written through the channel, so that a full disk
- * is an exception and not a SIGBUS. Only over zeros that were written in this way short records may be stored through a
- * mapping ({@link #store}).
+ * <p>The file is extended ahead of the data, because a mapping cannot reach past the end of its file and remapping per
+ * record would be too slow. Growth steps double up to an eighth of the capacity, or are rounded up to a page cache
+ * block. Trailing zeros are valid (I4). Writes go through the channel, so a full disk raises an exception instead of
+ * SIGBUS. The exception is {@link #store}, which may write short records through a mapping, but only over zeros already
+ * written through the channel by {@link ZerosAhead}.
  *
- * <p>{@link ZerosAhead} writes zeros ahead of the data where that makes appends faster.
+ * <p>Segments are created in advance. Call {@link #begin} before the first append.
  *
- * <p>A segment is created ahead of its use; {@link #begin} comes before the first append.
- *
- * <p>One thread at a time appends, and sees what the one before has written (the leaders of the write path);
- * {@link #force} may run at the same time on any thread.
+ * <p>One thread appends at a time (the current write leader), and sees the writes of the previous one. {@link #force}
+ * may run concurrently on any thread.
  */
 public final class SegmentAppender implements Closeable {
 
-    private static final int FIRST_STEP = 64 * 1024;
+    private static final int INITIAL_STEP = 64 * 1024;
 
-    /** The longest step, as a part of the capacity, so that unused space stays small. */
+    /** The maximum growth step is the capacity divided by this, which bounds unused space. */
     static final int STEPS = 8;
 
     private static final int ZERO_PAGE = 4096;
@@ -48,18 +45,18 @@ public final class SegmentAppender implements Closeable {
     private final Digest digest;
     private final ZerosAhead zeros;
 
-    // The appending thread only.
+    // Appending thread only.
     private long capacity;
-    private long longest;
+    private long maxCapacity;
     private long mapped;
     private long position = SegmentHeader.LENGTH;
     private long marked;
 
-    // Written under the force lock.
+    // Written under {@code forceLock}.
     private final ReentrantLock forceLock = new ReentrantLock();
     private volatile long forced = SegmentHeader.LENGTH;
     private volatile int forces;
-    private @Nullable IOException broken;
+    private @Nullable IOException syncFailure;
 
     private SegmentAppender(
             StoreDirectory directory,
@@ -82,12 +79,12 @@ public final class SegmentAppender implements Closeable {
     }
 
     /**
-     * Creates the file, writes its header and forces it; the directory is not forced.
+     * Creates the file, writes its header and syncs it. Does not sync the directory.
      *
-     * @param capacity how long the segment may get, in bytes, as far as is known now
-     * @param retire takes a mapping that was replaced, and releases it when its readers have left
-     * @param background writes zeros ahead
-     * @throws IOException if that fails; then no file is left behind
+     * @param capacity the provisional maximum length in bytes
+     * @param retire receives each replaced mapping, and releases it once its readers have left
+     * @param background runs zero-filling
+     * @throws IOException on failure, in which case no file is left behind
      */
     public static SegmentAppender create(
             StoreDirectory directory,
@@ -99,7 +96,7 @@ public final class SegmentAppender implements Closeable {
         String name = SegmentNames.segment(header.segmentId());
         WritableFile file = directory.create(name);
         try {
-            long length = Math.min(FIRST_STEP, Math.max(capacity, SegmentHeader.LENGTH));
+            long length = Math.min(INITIAL_STEP, Math.max(capacity, SegmentHeader.LENGTH));
             file.extend(length);
             file.write(header.encode(), 0);
             file.force();
@@ -128,19 +125,19 @@ public final class SegmentAppender implements Closeable {
     }
 
     /**
-     * Makes this the active segment: writes the link, if there is a previous one. If that fails it may be called again.
+     * Makes this the active segment, writing the link record if there is a predecessor. May be retried after a failure.
      *
-     * @param firstSequence the sequence of the first record to come
-     * @param predecessor the id of the previous segment, which the header names, or 0
-     * @param predecessorLength the bytes in use there, or 0
-     * @param length the length in bytes beyond which {@link #fits} returns false, unless the segment is empty
+     * @param firstSequence the sequence of the next record
+     * @param predecessor the id of the previous segment, or 0
+     * @param predecessorLength the used length of the previous segment, or 0
+     * @param length the capacity in bytes; see {@link #fits}
      * @throws IOException if the link cannot be written
-     * @throws IllegalStateException if the header names another segment
+     * @throws IllegalStateException if the header names a different predecessor
      */
     public void begin(long firstSequence, long predecessor, long predecessorLength, long length) throws IOException {
         if (header.predecessorId() != predecessor) {
             throw new IllegalStateException(segment.name() + " was created to follow " + header.predecessorId()
-                    + ", and the log comes from " + predecessor);
+                    + ", but the previous segment is " + predecessor);
         }
         if (header.predecessorId() != 0) {
             ByteBuffer link = SegmentLink.encode(header, predecessorLength);
@@ -149,46 +146,43 @@ public final class SegmentAppender implements Closeable {
             position = SegmentHeader.LENGTH + SegmentLink.LENGTH;
         }
         capacity = length;
-        longest = 2 * length;
+        maxCapacity = 2 * length;
         segment.begin(firstSequence);
     }
 
-    /** The header of the file. */
     public SegmentHeader header() {
         return header;
     }
 
-    /** The same segment for readers. */
+    /** The read side of this segment. */
     public Segment segment() {
         return segment;
     }
 
-    /** The offset of the next byte. */
+    /** The offset of the next append. */
     public long position() {
         return position;
     }
 
-    /** The digest of all that was appended. */
     public Digest digest() {
         return digest;
     }
 
-    /** Whether no record was appended. */
     public boolean isEmpty() {
         return segment.length() == SegmentHeader.LENGTH;
     }
 
-    /** Whether {@code bytes} more are within the capacity; an empty segment takes any number. */
+    /** Whether {@code bytes} more fit within the capacity. An empty segment accepts any amount. */
     public boolean fits(long bytes) {
         return position + bytes <= capacity || isEmpty();
     }
 
-    /** Twice the length at {@link #begin}: the usual limit of {@link #stretch}. */
-    public long longest() {
-        return longest;
+    /** Twice the capacity passed to {@link #begin}, which is the usual limit for {@link #stretch}. */
+    public long maxCapacity() {
+        return maxCapacity;
     }
 
-    /** Raises the capacity so that {@code bytes} more fit, but not above {@code limit}; returns whether they fit. */
+    /** Raises the capacity, up to {@code limit}, so that {@code bytes} more fit. Returns whether they fit. */
     public boolean stretch(long bytes, long limit) {
         long needed = position + bytes;
         if (needed > limit) {
@@ -198,21 +192,21 @@ public final class SegmentAppender implements Closeable {
         return true;
     }
 
-    /** Whether the next segment should be created. */
+    /** Whether it is time to create the next segment. */
     public boolean halfFull() {
         return position > capacity / 2;
     }
 
-    /** Extends file and mapping, if need be, for {@code bytes} more. */
+    /** Extends the file and the mapping as needed for {@code bytes} more. */
     public void reserve(long bytes) throws IOException {
         long needed = position + bytes;
         zeros.claim(needed);
         if (needed > mapped) {
-            lengthen(needed);
+            grow(needed);
         }
     }
 
-    /** Writes zeros behind the next {@code bytes}, which are reserved, if that makes appends faster. */
+    /** Zero-fills ahead of the next {@code bytes}, which must be reserved, if that speeds up appends. */
     public void zeroAhead(long bytes) {
         long needed = position + bytes;
         if (zeros.undecided(needed)) {
@@ -220,26 +214,28 @@ public final class SegmentAppender implements Closeable {
         }
     }
 
-    private void lengthen(long needed) throws IOException {
-        long step = Math.min(mapped, Math.max(FIRST_STEP, capacity / STEPS));
+    private void grow(long needed) throws IOException {
+        long step = Math.min(mapped, Math.max(INITIAL_STEP, capacity / STEPS));
         long length = Math.max(needed, Math.min(mapped + step, capacity));
         if (capacity >= 2 * PageCache.BLOCK) {
-            // The kernel maps a block in one piece only if all of it is inside the mapping.
+            // The kernel maps a block in one piece only if the mapping covers all of it.
             length = (length + PageCache.BLOCK - 1) / PageCache.BLOCK * PageCache.BLOCK;
         }
-        zeros.claim(Long.MAX_VALUE); // nothing may be written beyond the end of the file meanwhile
+        zeros.claim(Long.MAX_VALUE); // no background write may extend the file concurrently
         file.extend(length);
         Mapping longer = map(directory, segment.name(), length);
         mapped = length;
         retire.accept(segment.remap(longer));
     }
 
-    /** Writes at {@code at}, which lies in the reserved range; the bytes do not count until {@link #advance}. */
+    /**
+     * Writes at {@code at}, within the reserved range. The bytes are not part of the segment until {@link #advance}.
+     */
     public void write(ByteBuffer source, long at) throws IOException {
         file.write(source, at);
     }
 
-    /** As {@link #write}, for bytes that are not forced next. For short ones there may be no system call. */
+    /** Like {@link #write}, for bytes that will not be synced right away. Short writes may avoid a system call. */
     public void store(ByteBuffer source, long at) throws IOException {
         if (zeros.canStore(at, source.remaining(), forces)) {
             file.overwrite(source, at);
@@ -249,7 +245,7 @@ public final class SegmentAppender implements Closeable {
     }
 
     /**
-     * Makes the {@code bytes} written at {@link #position()} part of the segment; {@code maxSequence} is their largest
+     * Adds the {@code bytes} written at {@link #position()} to the segment. {@code maxSequence} is their highest
      * sequence.
      */
     public void advance(long bytes, long maxSequence) {
@@ -258,11 +254,10 @@ public final class SegmentAppender implements Closeable {
     }
 
     /**
-     * Replaces whatever a failed append has left behind {@link #position()} by zeros, so that it is never confused with
-     * a later one (I8). Writes only over bytes that were written, because these have disk space already, so it works on
-     * a full disk.
+     * Zeroes whatever a failed append left after {@link #position()}, so that it cannot be mistaken for a later append
+     * (I8). Works on a full disk, because it overwrites only bytes that are already allocated.
      *
-     * @throws IOException if that fails; then nothing may be appended any more
+     * @throws IOException on failure, after which no more appends are allowed
      */
     public void undo(long bytes) throws IOException {
         ByteBuffer page = ByteBuffer.allocate(ZERO_PAGE).order(ByteOrder.LITTLE_ENDIAN);
@@ -282,13 +277,13 @@ public final class SegmentAppender implements Closeable {
             }
         }
         if (changed) {
-            // Otherwise the failed write could be back after a power cut, if the kernel has already written it to the
-            // disk.
+            // The kernel may have written back the failed append already, so it could otherwise reappear after power
+            // loss.
             forceFile();
         }
     }
 
-    /** Returns the number of bytes up to the last one that is not zero. */
+    /** Returns the length without trailing zeros. */
     private static int used(ByteBuffer page, int length) {
         int used = length;
         while (used > 0 && page.get(used - 1) == 0) {
@@ -305,11 +300,11 @@ public final class SegmentAppender implements Closeable {
     }
 
     /**
-     * Forces everything appended before the call. May run during an append. After a failed force the next one would
-     * succeed although data is missing, so the first failure is final, and every later call throws it again (I8).
+     * Syncs everything appended before this call. May run concurrently with an append. The first failure is sticky
+     * (I8), because a retried fsync can succeed even though data was lost.
      *
-     * @return whether this call has forced anything
-     * @throws IOException if this or an earlier force failed
+     * @return whether there was anything to sync
+     * @throws IOException if this or an earlier fsync failed
      */
     public boolean force() throws IOException {
         long upTo = segment.length();
@@ -325,8 +320,8 @@ public final class SegmentAppender implements Closeable {
     }
 
     private boolean forceUpTo(long upTo) throws IOException {
-        if (broken != null) {
-            throw new IOException(segment.name() + ": an earlier force failed", broken);
+        if (syncFailure != null) {
+            throw new IOException(segment.name() + ": an earlier fsync failed", syncFailure);
         }
         if (forced >= upTo) {
             return false;
@@ -334,7 +329,7 @@ public final class SegmentAppender implements Closeable {
         try {
             file.force();
         } catch (IOException e) {
-            broken = e;
+            syncFailure = e;
             throw e;
         }
         forced = upTo;
@@ -347,7 +342,7 @@ public final class SegmentAppender implements Closeable {
         try {
             file.force();
         } catch (IOException e) {
-            broken = e;
+            syncFailure = e;
             throw e;
         } finally {
             forceLock.unlock();
@@ -359,17 +354,17 @@ public final class SegmentAppender implements Closeable {
         return forced;
     }
 
-    /** The largest offset that a sync marker in this segment vouches for, or 0. The appending thread only. */
+    /** The highest offset recorded by a sync marker in this segment, or 0. Appending thread only. */
     public long marked() {
         return marked;
     }
 
-    /** A sync marker for {@code offset} was appended. */
+    /** Records that a sync marker for {@code offset} has been appended. */
     public void marked(long offset) {
         marked = offset;
     }
 
-    /** Closes the file; the segment stays readable. */
+    /** Closes the file. The segment remains readable. */
     @Override
     public void close() throws IOException {
         zeros.close();

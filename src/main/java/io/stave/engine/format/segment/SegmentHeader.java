@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The header of a segment: a {@link FileHeader} with magic {@code STAVESEG} whose own 24 bytes are
+ * The header of a segment file: a {@link FileHeader} with magic {@code STAVESEG} and these type-specific fields:
  *
  * <pre>
  *   36              44              52         60
@@ -19,29 +19,29 @@ import java.nio.ByteBuffer;
  *   +---------------+---------------+----------+
  * </pre>
  *
- * <p>It is written and forced before the segment is needed, and never changes. What is known only when the log reaches
- * the segment is in the {@link SegmentLink}.
+ * <p>It is written and synced before the segment is needed, and never changes. Information that is known only at
+ * rollover goes into the {@link SegmentLink}.
  *
- * @param storeId the store that the segment belongs to
- * @param segmentId the segment's own id
- * @param baseSequence no record has a smaller sequence; 0 in the output of a merge
- * @param predecessorId the previous segment of the log, or 0 if this was the first one of its writer
+ * @param storeId the store that wrote the segment
+ * @param segmentId the id of this segment
+ * @param baseSequence a lower bound on the segment's sequences; 0 for merge output
+ * @param predecessorId the previous segment in the log, or 0 for a writer's first segment
  */
 public record SegmentHeader(StoreId storeId, long segmentId, long baseSequence, long predecessorId) {
 
-    /** Bytes on disk: the offset of the first record. */
+    /** The encoded length, which is also the offset of the first record. */
     public static final int LENGTH = FileHeader.LENGTH;
 
     /** {@code STAVESEG}. */
     public static final long MAGIC = FileHeader.magic("STAVESEG");
 
-    /** The format version written, and the newest one read. */
+    /** The format version that is written, and the highest that can be read. */
     public static final int VERSION = 1;
 
-    private static final int BASE_SEQUENCE_OFFSET = FileHeader.OWN_OFFSET;
+    private static final int BASE_SEQUENCE_OFFSET = FileHeader.FIELDS_OFFSET;
     private static final int PREDECESSOR_OFFSET = BASE_SEQUENCE_OFFSET + 8;
 
-    /** Returns the header as on disk in a new buffer, ready to be written. */
+    /** Encodes the header into a new buffer, ready for writing. */
     public ByteBuffer encode() {
         ByteBuffer header = FileHeader.begin(MAGIC, VERSION, storeId, segmentId);
         header.putLong(BASE_SEQUENCE_OFFSET, baseSequence);
@@ -51,9 +51,9 @@ public record SegmentHeader(StoreId storeId, long segmentId, long baseSequence, 
     }
 
     /**
-     * Reads and verifies the header of a segment.
+     * Reads a segment header and verifies its checksum and identity.
      *
-     * @throws CorruptionException if it does not verify, or belongs to another segment or store
+     * @throws CorruptionException if it is corrupt, or belongs to another segment or store
      * @throws FormatVersionException if a newer release wrote it
      * @throws IOException if the file cannot be read
      */
@@ -64,9 +64,9 @@ public record SegmentHeader(StoreId storeId, long segmentId, long baseSequence, 
     }
 
     /**
-     * Reads and verifies the header of a segment, whichever it is.
+     * Reads and verifies a segment header without checking its identity.
      *
-     * @throws CorruptionException if it does not verify
+     * @throws CorruptionException if it is corrupt
      * @throws FormatVersionException if a newer release wrote it
      * @throws IOException if the file cannot be read
      */

@@ -6,21 +6,20 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * The first record of a segment that follows another one: how many bytes were in use in that one when the log went on
- * here. With it recovery notices if the previous segment has lost its end (I4).
+ * The link record at the start of a segment, which stores the final length of the previous segment. Recovery uses it to
+ * detect that the previous segment has lost its tail (I4).
  *
- * <p>A segment is created and listed before the previous one is full, when that length is not known yet. So it cannot
- * be in the header. The link is written when the log reaches the segment, and is durable together with the records
- * behind it; if it is missing, the log did not get here.
+ * <p>The length cannot go in the header, because a segment is created and listed before its predecessor is full. The
+ * link is written at rollover and becomes durable with the records that follow it. If it is missing, the log never
+ * reached this segment.
  */
 public final class SegmentLink {
 
-    /** Bytes of a link. */
     public static final int LENGTH = RecordFormat.HEADER_LENGTH;
 
     private SegmentLink() {}
 
-    /** Returns the link of a segment as it is on disk, at the offset {@link SegmentHeader#LENGTH}. */
+    /** Encodes the link record, to be written at offset {@link SegmentHeader#LENGTH}. */
     public static ByteBuffer encode(SegmentHeader header, long predecessorLength) {
         ByteBuffer link = ByteBuffer.allocate(LENGTH).order(ByteOrder.LITTLE_ENDIAN);
         RecordFormat.link(link, 0, predecessorLength);
@@ -29,8 +28,8 @@ public final class SegmentLink {
     }
 
     /**
-     * Returns the length of the previous segment, or 0 if there is no valid link: the log has not reached this segment,
-     * there is no previous one, or a crash has lost the link.
+     * Returns the length of the previous segment, or 0 if there is no valid link because the log never reached this
+     * segment, it has no predecessor, or the link was lost in a crash.
      *
      * @throws IOException if the file cannot be read
      */

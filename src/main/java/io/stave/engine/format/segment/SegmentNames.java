@@ -3,7 +3,7 @@ package io.stave.engine.format.segment;
 import java.util.HexFormat;
 import java.util.OptionalLong;
 
-/** File names of segments: the id as 16 lower-case hexadecimal digits, and {@code .seg}. */
+/** Segment file names: the id as 16 lowercase hex digits, followed by {@code .seg}. */
 public final class SegmentNames {
 
     private static final String SUFFIX = ".seg";
@@ -11,12 +11,11 @@ public final class SegmentNames {
 
     private SegmentNames() {}
 
-    /** Returns the file name of a segment. */
     public static String segment(long id) {
         return HexFormat.of().toHexDigits(id) + SUFFIX;
     }
 
-    /** Returns the id that a file name stands for; empty unless {@link #segment} gives exactly that name for it. */
+    /** The inverse of {@link #segment}. Returns empty for any other file name. */
     public static OptionalLong parse(String name) {
         if (name.length() != DIGITS + SUFFIX.length() || !name.endsWith(SUFFIX)) {
             return OptionalLong.empty();

@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Reads a segment from its first record to the end of the log in it, by windows of 1 MiB and without a mapping.
+ * Scans a segment to find where its log ends, reading 1 MiB at a time without mapping the file.
  *
- * <p>It only reports how far the log reaches and what stopped it ({@link ScanResult}). The grammar:
+ * <p>It only reports the end and the reason for stopping ({@link ScanResult}). The grammar:
  *
  * <pre>
  *   Log   --> Link? (Batch | Sync marker)* End
@@ -16,47 +16,44 @@ import java.nio.ByteBuffer;
  *   End   --> the limit | the end of the file | zeros up to the limit
  * </pre>
  *
- * <p>A batch is read once to verify it, and then a second time to show its records, so a visitor never sees part of a
- * batch (I5). The memory is one window, as long as the longest record; a batch that does not fit into it is read from
- * the file and verified twice.
+ * <p>A batch is verified in full before its records are visited, so a visitor never sees a partial batch (I5). Memory
+ * use is one window, which grows to the longest record. A batch that exceeds the window is read and verified twice.
  *
- * <p>Reusable, to save the allocation of the window; not thread-safe.
+ * <p>Reusable, to avoid reallocating the window. Not thread-safe.
  */
 public final class SegmentScanner {
 
     private final RecordWindow window = new RecordWindow();
     private RecordCursor cursor = new RecordCursor();
 
-    // The segment that is being read.
+    // Parameters of the current scan.
     private long limit;
     private boolean increasing;
     private boolean zerosEnd;
 
-    // Sums up to the end of the last complete batch, and up to the present record.
+    // Totals up to the last complete batch, and up to the current record.
     private final Tally complete = new Tally();
     private final Tally tally = new Tally();
     private long end;
     private long synced;
     private long previousSequence;
 
-    // Why the walk ended.
+    // Why the scan stopped.
     private Stop stop = Stop.LIMIT;
     private String reason = "";
 
-    /** Creates a scanner; the window is allocated by the first walk. */
     public SegmentScanner() {}
 
     /**
-     * Reads from the first record to {@code newLimit}, to the end of the file, or to something else than a record,
-     * whichever comes first.
+     * Scans from the first record until {@code newLimit}, the end of the file, or the first invalid record.
      *
-     * @param file the segment; its header is not read
-     * @param header what the header says; the identity is part of the checksums
-     * @param newLimit where the log must end at the latest: the length in the MANIFEST, or that of an unsealed file
-     * @param strictlyIncreasing whether each sequence must be larger than the one before, and the first at least the
-     *     header's base: true for a segment of the log, false for the output of a merge
-     * @param visitor takes the records of complete batches, in file order
-     * @throws IOException if the file cannot be read, or the visitor throws it
+     * @param file the segment file, whose header is not read again
+     * @param header the segment's header, whose ids seed the checksums
+     * @param newLimit the length in the MANIFEST, or the file length for an unsealed segment
+     * @param strictlyIncreasing whether sequences must increase, starting at or above the header's base: true for log
+     *     segments, false for merge output
+     * @param visitor receives the records of complete batches, in file order
+     * @throws IOException if the file cannot be read, or the visitor throws
      */
     public ScanResult scan(
             ReadableFile file, SegmentHeader header, long newLimit, boolean strictlyIncreasing, RecordVisitor visitor)
@@ -67,12 +64,12 @@ public final class SegmentScanner {
     }
 
     /**
-     * Continues an earlier walk over a segment of the log. The result counts from there on, and its digest is
-     * meaningless.
+     * Resumes an earlier scan of a log segment. The result covers only the new part, and its digest is meaningless.
      *
-     * @param from where to begin: the end that an earlier walk has found
-     * @param lastSequence the sequence of the last record before it; less than the header's base if there is none
-     * @throws IOException as {@link #scan}
+     * @param from the end offset of the earlier scan
+     * @param lastSequence the sequence of the last record before {@code from}, or less than the header's base if there
+     *     is none
+     * @throws IOException as for {@link #scan}
      */
     public ScanResult resume(
             ReadableFile file, SegmentHeader header, long from, long lastSequence, long newLimit, RecordVisitor visitor)
@@ -82,8 +79,8 @@ public final class SegmentScanner {
     }
 
     /**
-     * Continues in the same way up to the present end of a segment that somebody is appending to. The first zeros count
-     * as that end, whatever lies behind them, so it can be called often.
+     * Like {@link #resume}, for a segment that is still being appended to. Stops at the first zeros without checking
+     * what follows, so it is cheap enough to poll.
      *
      * @throws IOException if the file cannot be read
      */
@@ -111,7 +108,7 @@ public final class SegmentScanner {
             return walk(wantedLimit, visitor);
         } finally {
             window.close();
-            cursor = new RecordCursor(); // the old one refers to the window
+            cursor = new RecordCursor(); // the old cursor references the window's buffer
         }
     }
 
@@ -124,13 +121,13 @@ public final class SegmentScanner {
             tally.digest.add(RecordFormat.storedChecksum(buffer, position));
             if (RecordFormat.kind(buffer, position) == RecordFormat.SYNC_MARKER) {
                 synced = Math.max(synced, RecordFormat.sequence(buffer, position));
-            } else if (!RecordFormat.isMark(buffer, position)) {
+            } else if (!RecordFormat.isControlRecord(buffer, position)) {
                 previousSequence = RecordFormat.sequence(buffer, position);
                 tally.add(previousSequence);
             }
             long next = at + length;
             if ((RecordFormat.flags(buffer, position) & RecordFormat.CONTINUES) == 0) {
-                show(at, length, next, visitor);
+                visitBatch(at, length, next, visitor);
                 complete.set(tally);
                 end = next;
                 window.keep(end);
@@ -151,10 +148,10 @@ public final class SegmentScanner {
                 reason);
     }
 
-    /** Shows the batch in [{@link #end}, {@code next}), whose last record lies at {@code last} and is in the window. */
-    private void show(long last, int lastLength, long next, RecordVisitor visitor) throws IOException {
+    /** Visits the batch in [{@link #end}, {@code next}). Its last record, at {@code last}, is in the window. */
+    private void visitBatch(long last, int lastLength, long next, RecordVisitor visitor) throws IOException {
         if (end == last) {
-            if (!RecordFormat.isMark(window.buffer(), window.position(last))) {
+            if (!RecordFormat.isControlRecord(window.buffer(), window.position(last))) {
                 cursor.set(window.buffer(), window.position(last), last, lastLength);
                 visitor.record(cursor);
             }
@@ -162,7 +159,7 @@ public final class SegmentScanner {
         }
         boolean verified = window.holdsSince(end);
         for (long at = end; at < next; ) {
-            // If the window has moved on, the bytes are read and verified again.
+            // If the window has moved past the start of the batch, read and verify it again.
             int length = verified ? window.length(at) : verified(at);
             if (length == 0) {
                 throw new IOException("the bytes at offset " + at + " changed while the segment was read");
@@ -174,52 +171,52 @@ public final class SegmentScanner {
     }
 
     /**
-     * Returns the length of the next record, sync marker or link, at {@code at}; 0 if the log ends there, and then
-     * {@link #stop} is set.
+     * Returns the length of the record, sync marker or link at {@code at}. If the log ends there, sets {@link #stop}
+     * and returns 0.
      */
     private int next(long at, long wantedLimit) throws IOException {
         if (at >= limit) {
             boolean reached = at == wantedLimit;
-            return ends(at, reached ? Stop.LIMIT : Stop.ZEROS, reached ? "the end of the log" : "the end of the file");
+            return endAt(at, reached ? Stop.LIMIT : Stop.ZEROS, reached ? "the end of the log" : "the end of the file");
         }
         int length = verified(at);
         if (length == 0) {
-            return stop == Stop.ZEROS ? ends(at, Stop.ZEROS, reason) : 0;
+            return stop == Stop.ZEROS ? endAt(at, Stop.ZEROS, reason) : 0;
         }
         int position = window.position(at);
         long sequence = RecordFormat.sequence(window.buffer(), position);
         if (RecordFormat.kind(window.buffer(), position) == RecordFormat.SYNC_MARKER) {
             if (at != end) {
-                return stops(Stop.DAMAGE, "a sync marker inside a batch");
+                return stopWith(Stop.DAMAGE, "a sync marker inside a batch");
             }
             return sequence <= at
                     ? length
-                    : stops(Stop.DAMAGE, "a sync marker for the offset " + sequence + " beyond it");
+                    : stopWith(Stop.DAMAGE, "a sync marker for offset " + sequence + ", which is past the marker");
         }
         if (RecordFormat.kind(window.buffer(), position) == RecordFormat.LINK) {
-            return at == SegmentHeader.LENGTH ? length : stops(Stop.DAMAGE, "a link behind the first record");
+            return at == SegmentHeader.LENGTH ? length : stopWith(Stop.DAMAGE, "a link that is not the first record");
         }
         if (increasing && sequence <= previousSequence) {
-            return stops(Stop.STALE, "sequence " + sequence + " after " + previousSequence);
+            return stopWith(Stop.STALE, "sequence " + sequence + " after " + previousSequence);
         }
         return length;
     }
 
     /**
-     * Returns the length of the record, sync marker or link at {@code at} if it lies below the limit and verifies; else
-     * 0.
+     * Returns the length of the record, sync marker or link at {@code at}, or 0 unless it is valid and within the
+     * limit.
      */
     private int verified(long at) throws IOException {
         int length = window.load(at);
         return switch (length) {
             case RecordWindow.NOTHING ->
-                zerosEnd && limit - at >= RecordFormat.HEADER_LENGTH ? stops(Stop.ZEROS, "zeros") : notARecord(at);
-            case RecordWindow.DAMAGE -> stops(Stop.DAMAGE, window.reason());
+                zerosEnd && limit - at >= RecordFormat.HEADER_LENGTH ? stopWith(Stop.ZEROS, "zeros") : notARecord(at);
+            case RecordWindow.DAMAGE -> stopWith(Stop.DAMAGE, window.reason());
             default -> length;
         };
     }
 
-    /** Finds out why there is no record at {@code at}: zeros up to the limit are a valid end. */
+    /** Classifies the non-record bytes at {@code at}. Zeros up to the limit are a valid end. */
     private int notARecord(long at) throws IOException {
         for (long from = at; from < limit; from = window.end()) {
             if (!window.loadRaw(from, 1)) {
@@ -230,29 +227,29 @@ public final class SegmentScanner {
             for (int i = window.position(from); i < until; i++) {
                 if (buffer.get(i) != 0) {
                     long offset = window.end() - (window.position(window.end()) - i);
-                    return stops(
+                    return stopWith(
                             Stop.DAMAGE,
                             offset - at < RecordFormat.HEADER_LENGTH
-                                    ? (limit - at) + " bytes, fewer than a record has"
-                                    : "zeros, and something else at offset " + offset);
+                                    ? (limit - at) + " bytes, too few for a record"
+                                    : "zeros followed by data at offset " + offset);
                 }
             }
         }
-        return stops(Stop.ZEROS, "zeros");
+        return stopWith(Stop.ZEROS, "zeros");
     }
 
-    /** The log has a valid end at {@code at}, unless a batch is incomplete there. */
-    private int ends(long at, Stop how, String found) {
-        return at == end ? stops(how, found) : stops(Stop.UNFINISHED_BATCH, found + " inside a batch");
+    /** Ends the scan at {@code at}, which is a valid end unless it is inside a batch. */
+    private int endAt(long at, Stop how, String found) {
+        return at == end ? stopWith(how, found) : stopWith(Stop.UNFINISHED_BATCH, found + " inside a batch");
     }
 
-    private int stops(Stop how, String found) {
+    private int stopWith(Stop how, String found) {
         stop = how;
         reason = found;
         return 0;
     }
 
-    /** Sums over records up to some offset. */
+    /** Running totals over the scanned records. */
     private static final class Tally {
         final Digest digest = new Digest(0);
         long minSequence;

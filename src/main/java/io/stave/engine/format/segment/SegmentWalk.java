@@ -7,12 +7,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads part of a segment record by record, as its caller asks for them, through a window and without a mapping.
+ * A pull-style iterator over a range of a segment, using buffered reads instead of a mapping.
  *
- * <p>{@link SegmentScanner} searches for the end of the log. Here the end is known: everything below it was appended in
- * complete batches, so whatever does not verify is damage.
+ * <p>Unlike {@link SegmentScanner}, it knows where the log ends. The range holds only complete batches, so any invalid
+ * record in it is corruption.
  *
- * <p>Reusable for other segments, to save the allocation of the window; not thread-safe.
+ * <p>Reusable across segments to avoid reallocating the window. Not thread-safe.
  */
 public final class SegmentWalk {
 
@@ -22,17 +22,16 @@ public final class SegmentWalk {
     private long at;
     private long end;
 
-    /** Creates a walk; the window is allocated by the first read. */
     public SegmentWalk() {}
 
     /**
-     * Turns to a segment.
+     * Switches to a range of a segment.
      *
-     * @param file the segment; its header is not read
-     * @param storeId the store, which is part of the checksums
-     * @param segmentId the segment, likewise
-     * @param from where to begin: the offset of a record, sync marker or link
-     * @param newEnd where to end: the offset behind the last one
+     * @param file the segment file, whose header is not read
+     * @param storeId seeds the checksums
+     * @param segmentId seeds the checksums
+     * @param from the offset of a record, sync marker or link
+     * @param newEnd the offset just past the last record
      */
     public void open(ReadableFile file, StoreId storeId, long segmentId, long from, long newEnd) {
         name = file.name();
@@ -41,21 +40,21 @@ public final class SegmentWalk {
         window.open(file, RecordFormat.maskSeed(storeId, segmentId), newEnd);
     }
 
-    /** Forgets the file, which stays open, and lets the memory be garbage collected. Optional. */
+    /** Drops the buffer and the reference to the file, without closing the file. Optional. */
     public void close() {
         window.close();
-        cursor = new RecordCursor(); // the old one refers to the window
+        cursor = new RecordCursor(); // the old cursor references the window's buffer
     }
 
-    /** The offset of the next record; after damage, that of the damage. */
+    /** The offset of the next record, or of the corruption after a failure. */
     public long offset() {
         return at;
     }
 
     /**
-     * Returns the next record, or null at the end. It, and the buffer it gives, are valid until the next call.
+     * Returns the next record, or null at the end. The cursor and its buffer are valid until the next call.
      *
-     * @throws CorruptionException if what lies there does not verify; so does the next call
+     * @throws CorruptionException if the record is corrupt; the iterator does not advance past it
      * @throws IOException if the file cannot be read
      */
     public @Nullable RecordCursor next() throws IOException {
@@ -67,7 +66,7 @@ public final class SegmentWalk {
             long found = at;
             int position = window.position(found);
             at = found + length;
-            if (!RecordFormat.isMark(window.buffer(), position)) {
+            if (!RecordFormat.isControlRecord(window.buffer(), position)) {
                 cursor.set(window.buffer(), position, found, length);
                 return cursor;
             }
@@ -83,8 +82,6 @@ public final class SegmentWalk {
                 checksum ? String.format("a record with checksum %08x", window.storedChecksum()) : "a record",
                 checksum
                         ? String.format("bytes whose checksum is %08x", window.computedChecksum())
-                        : outcome == RecordWindow.NOTHING
-                                ? "zeros, or fewer bytes than a record has"
-                                : window.reason());
+                        : outcome == RecordWindow.NOTHING ? "zeros, or too few bytes for a record" : window.reason());
     }
 }

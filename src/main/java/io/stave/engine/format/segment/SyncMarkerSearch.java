@@ -8,27 +8,27 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Searches for sync markers behind something that is not a record, at each byte, because nothing tells where the next
- * record begins.
+ * Searches for sync markers after an invalid record. Record boundaries are unknown there, so it tries every byte
+ * offset.
  *
- * <p>A sync marker proves that everything below its offset was forced, so that damage there is corruption and no torn
- * write (I4). The checksum depends on the place ({@link ChecksumMask}), so the copy of a sync marker in a value is
- * never taken for one.
+ * <p>A sync marker proves that everything before its offset was synced, so an invalid record there is corruption, not a
+ * torn write (I4). Checksums are position-dependent ({@link ChecksumMask}), so a marker embedded in a value never
+ * matches.
  */
 public final class SyncMarkerSearch {
 
     private static final int LENGTH = RecordFormat.SYNC_MARKER_LENGTH;
 
-    /** A run of zeros of this length is treated as the end of the data by {@link #furthestBeforeZeros}. */
+    /** {@link #furthestBeforeZeros} treats a run of this many zeros as the end of the data. */
     private static final int FINAL_ZEROS = 1024 * 1024;
 
     private SyncMarkerSearch() {}
 
     /**
-     * Returns the largest offset that a sync marker in [{@code from}, {@code to}) vouches for, or 0 if there is none.
+     * Returns the highest offset recorded by a sync marker in [{@code from}, {@code to}), or 0 if there is none.
      *
-     * @param from where to begin, at any byte
-     * @param to where to end, at the latest at the end of the file
+     * @param from the start offset, which need not be a record boundary
+     * @param to the end offset, capped at the file length
      * @throws IOException if the file cannot be read
      */
     public static long furthest(ReadableFile file, StoreId storeId, long segmentId, long from, long to)
@@ -37,8 +37,8 @@ public final class SyncMarkerSearch {
     }
 
     /**
-     * Searches in the same way, but ends after {@value #FINAL_ZEROS} bytes of zeros, so that it need not read the zeros
-     * that a writer has written ahead.
+     * Like {@code furthest}, but stops after {@value #FINAL_ZEROS} zero bytes to avoid reading all of a writer's
+     * preallocated space.
      *
      * @throws IOException if the file cannot be read
      */
@@ -71,7 +71,7 @@ public final class SyncMarkerSearch {
         return furthest;
     }
 
-    /** Whether everything in the window is zero from {@code at} on. */
+    /** Whether the window holds only zeros from {@code at} onward. */
     private static boolean zeros(FileWindow window, long at) {
         ByteBuffer buffer = window.buffer();
         int end = window.position(window.end());
@@ -83,14 +83,14 @@ public final class SyncMarkerSearch {
         return true;
     }
 
-    /** Returns the offset synced by what lies at {@code position}, or 0 if that is no sync marker. */
+    /** Returns the offset recorded by the sync marker at {@code position}, or 0 if there is no valid marker there. */
     private static long synced(ByteBuffer buffer, int position, long at, long seed) {
         if (RecordFormat.kind(buffer, position) != RecordFormat.SYNC_MARKER) {
             return 0;
         }
         long synced = RecordFormat.sequence(buffer, position);
         boolean possible = synced <= at
-                && RecordFormat.legal(
+                && RecordFormat.isValid(
                         RecordFormat.SYNC_MARKER,
                         RecordFormat.flags(buffer, position),
                         synced,

@@ -8,58 +8,58 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes zeros ahead of the records, many at a time, where that makes appends faster. The page cache and the file
- * system then allocate space in large pieces, a force of bytes that have their blocks already need not wait for the
- * journal of the file system, and short records can be stored over zeros through a mapping, without a system call.
- * Zeros at the end of a segment are valid (I4).
+ * Zero-fills a segment in large chunks ahead of the append position, when that speeds up appends. The page cache and
+ * file system then allocate in bulk, an fsync of already allocated blocks needs no journal commit, and short records
+ * can be written through a mapping without a system call. Trailing zeros are valid (I4).
  *
- * <p>While records are stored in this way, the zeros of the next block are written in the background. They must never
- * be written over records, so each append calls {@link #claim} first.
+ * <p>While records go through the mapping, the next block is zeroed in the background. Every append calls
+ * {@link #claim} first, so that zeros never overwrite a record.
  *
- * <p>The appending thread only.
+ * <p>Appending thread only.
  */
 final class ZerosAhead {
 
-    /** The zeros written at a time if short pieces are forced; at most an eighth of the segment. */
-    private static final int TO_FORCE = 256 * 1024;
+    /** The fill size when small appends are being synced, capped at an eighth of the segment. */
+    private static final int SYNCED_FILL_SIZE = 256 * 1024;
 
-    /** Pieces are short if there were so many forces for as many bytes lately. */
-    private static final int WORTH_FORCES = 4;
-
-    /** Longer appends gain nothing from zeros, because the page cache allocates large pieces for them anyway. */
-    private static final int LITTLE = 32 * 1024;
+    /** Appends count as small and synced if there were recently at least this many fsyncs per fill size. */
+    private static final int MIN_SYNCS_PER_FILL = 4;
 
     /**
-     * The longest append that is stored through a mapping. If the kernel maps page by page, more pages cost more than a
-     * system call. And longer appends get no zeroed blocks, because writing a few KiB into a large block is much slower
-     * than into small pieces.
+     * Longer appends gain nothing from zero-filling, because the page cache already allocates large folios for them.
      */
-    private static final int STORED = 1536;
+    private static final int MAX_SMALL_APPEND = 32 * 1024;
+
+    /**
+     * The longest append that is written through a mapping. If the kernel maps one page at a time, more page faults
+     * would cost more than a system call. Longer appends get no zeroed blocks either, because writing a few KiB into a
+     * large folio is much slower than into small ones.
+     */
+    private static final int MAX_MAPPED_APPEND = 1536;
 
     private final WritableFile file;
     private final Executor background;
 
-    /** The next block, whose zeros are written in the background, or null. */
+    /** The block being zeroed in the background, or null. */
     private @Nullable Block nextBlock;
 
     /**
-     * Between this offset and {@link #end} all bytes that were not appended to are written zeros, so records may be
-     * stored there.
+     * The unused bytes between this offset and {@link #end} are zero-filled, so they may be written through a mapping.
      */
     private long zerosFrom;
 
     private long end;
 
-    /** Up to this offset zeros were written, or would not have paid. */
+    /** The offset up to which the file has been zero-filled or deliberately skipped. */
     private long decidedUntil;
 
-    /** The beginning of the append for which {@link #extend} was called last. */
+    /** The append position at the last call to {@link #extend}. */
     private long lastPosition;
 
-    /** How often the file had been forced then. */
+    /** The fsync count at that call. */
     private int forces;
 
-    /** Where the next append began when the last force was noticed, and when the one before was. */
+    /** The append positions at which the last two fsyncs were noticed. */
     private long lastForce = -PageCache.BLOCK;
 
     private long secondLastForce = -PageCache.BLOCK;
@@ -69,7 +69,7 @@ final class ZerosAhead {
         this.background = background;
     }
 
-    /** A range of zeros that is written once: in the background, or by the first append that needs it. */
+    /** A range that is zeroed once, either in the background or by the first append that reaches it. */
     private final class Block {
         final long from;
         final long until;
@@ -81,28 +81,29 @@ final class ZerosAhead {
             this.until = until;
         }
 
-        /** Writes the zeros, or waits until they are written; returns whether they are there. */
+        /** Writes the zeros, or waits for a write in progress. Returns whether they were written. */
         synchronized boolean write() {
             if (!begun) {
                 begun = true;
                 try {
-                    file.write(Zeros.MANY.duplicate().limit((int) (until - from)), from);
+                    file.write(Zeros.BUFFER.duplicate().limit((int) (until - from)), from);
                     written = true;
                 } catch (IOException | OutOfMemoryError e) {
-                    return false; // the file is as good without them
+                    return false; // zero-filling is only an optimization
                 }
             }
             return written;
         }
 
-        /** Prevents that anything is written from now on. */
+        /** Cancels the write unless it has already run. */
         synchronized void drop() {
             begun = true;
         }
     }
 
     /**
-     * Called before an append that ends at {@code needed}: afterwards nothing is written below that in the background.
+     * Called before an append that ends at {@code needed}. Afterwards, no background write touches the bytes before
+     * that offset.
      */
     void claim(long needed) {
         Block reached = nextBlock;
@@ -118,71 +119,71 @@ final class ZerosAhead {
         }
     }
 
-    /** Ends writing in the background. */
+    /** Cancels any pending background write. */
     void close() {
         if (nextBlock != null) {
             nextBlock.drop();
         }
     }
 
-    /** Whether an append that ends at {@code needed} goes beyond what was decided about zeros. */
+    /** Whether an append that ends at {@code needed} requires a call to {@link #extend}. */
     boolean undecided(long needed) {
         return needed > decidedUntil;
     }
 
     /**
-     * Whether to store an append of {@code length} bytes through a mapping instead of writing it. Not if the file was
-     * forced more than once since the last {@link #extend}.
+     * Whether an append should go through the mapping instead of the channel. False if there has been more than one
+     * fsync since the last {@link #extend}.
      */
     boolean canStore(long offset, int length, int forcesNow) {
-        return length <= STORED && offset >= zerosFrom && offset + length <= end && forcesNow - forces <= 1;
+        return length <= MAX_MAPPED_APPEND && offset >= zerosFrom && offset + length <= end && forcesNow - forces <= 1;
     }
 
     /**
-     * Writes more zeros if that pays. A failure does no harm.
+     * Zero-fills further ahead if that is worthwhile. Failures are harmless and ignored.
      *
-     * @param position where the next append begins
-     * @param needed where it ends
-     * @param limit where the zeros must end: those behind the last record stay on the disk
-     * @param capacity the most bytes of the segment
-     * @param forcesNow how often the file was forced so far
+     * @param position the start of the next append
+     * @param needed the end of the next append
+     * @param limit the offset at which to stop, since zeros after the last record stay on disk
+     * @param capacity the maximum segment length
+     * @param forcesNow the number of fsyncs so far
      */
     void extend(long position, long needed, long limit, long capacity, int forcesNow) {
         long length = needed - position;
-        if (position < PageCache.PIECE && length <= LITTLE) {
-            decidedUntil = Math.max(needed, PageCache.PIECE); // small stores stay small
+        if (position < PageCache.PIECE && length <= MAX_SMALL_APPEND) {
+            decidedUntil = Math.max(needed, PageCache.PIECE); // keep small stores small
             return;
         }
-        long toForce = Math.min(TO_FORCE, capacity / SegmentAppender.STEPS);
-        boolean forced = (forcesNow - forces) * toForce >= WORTH_FORCES * (position - lastPosition);
+        long toForce = Math.min(SYNCED_FILL_SIZE, capacity / SegmentAppender.STEPS);
+        boolean forced = (forcesNow - forces) * toForce >= MIN_SYNCS_PER_FILL * (position - lastPosition);
         boolean forcesAreRare = forcesAreRare(position, forcesNow);
         long written = Math.max(position, end);
         long block = (written + PageCache.BLOCK - 1) / PageCache.BLOCK * PageCache.BLOCK;
-        boolean inBlocks = forcesAreRare && !forced && capacity >= 2 * PageCache.BLOCK && length <= STORED;
+        boolean inBlocks = forcesAreRare && !forced && capacity >= 2 * PageCache.BLOCK && length <= MAX_MAPPED_APPEND;
         lastPosition = position;
         decidedUntil = needed;
         if (needed <= end) {
-            decidedUntil = end; // they were written in the background
+            decidedUntil = end; // already zeroed in the background
         } else if (forced) {
-            write(needed, length <= LITTLE ? nextMultiple(needed, toForce) : needed + toForce, limit);
+            write(needed, length <= MAX_SMALL_APPEND ? nextMultiple(needed, toForce) : needed + toForce, limit);
         } else if (inBlocks && needed > block) {
             write(block, nextMultiple(needed, PageCache.BLOCK), limit);
-        } else if (length <= LITTLE) {
+        } else if (length <= MAX_SMALL_APPEND) {
             write(written, nextMultiple(needed, Math.min(PageCache.PIECE, toForce)), limit);
         }
         if (!forcesAreRare) {
             zerosFrom = end;
         }
-        if (inBlocks && needed > PageCache.BLOCK / 2) { // small stores stay small
+        if (inBlocks && needed > PageCache.BLOCK / 2) { // keep small stores small
             prepare(capacity);
         }
     }
 
-    /** Has the zeros of the next block written in the background. */
+    /** Schedules the next block for zeroing in the background. */
     private void prepare(long limit) {
         long from = (end + PageCache.BLOCK - 1) / PageCache.BLOCK * PageCache.BLOCK;
         long until = Math.min(from + PageCache.BLOCK, limit);
-        if (nextBlock != null || until <= from || decidedUntil == Long.MAX_VALUE || !Zeros.MANY.hasRemaining()) {
+        if (nextBlock != null || until <= from || decidedUntil == Long.MAX_VALUE || !Zeros.BUFFER.hasRemaining()) {
             return;
         }
         Block next = new Block(from, until);
@@ -192,15 +193,15 @@ final class ZerosAhead {
                 boolean unused = next.write();
             });
         } catch (OutOfMemoryError e) {
-            // There is no memory for the thread: the append that comes there writes them.
+            // The thread could not be started. The append that reaches the block will zero it.
             return;
         }
     }
 
     /**
-     * Whether the file is forced at most once in a block. What is stored through a mapping makes the next force write
-     * the whole block around it. One force in a block does no harm, and merges of a store that is overwritten force the
-     * log about as often.
+     * Whether there is at most one fsync per block. A write through the mapping dirties the whole surrounding block,
+     * which the next fsync must write back. One fsync per block is harmless, and merges under an overwrite workload
+     * sync the log about that often.
      */
     private boolean forcesAreRare(long position, int forcesNow) {
         if (forcesNow != forces) {
@@ -217,12 +218,12 @@ final class ZerosAhead {
 
     private void write(long from, long to, long limit) {
         long until = Math.min(to, limit);
-        if (until <= decidedUntil || !Zeros.MANY.hasRemaining()) {
+        if (until <= decidedUntil || !Zeros.BUFFER.hasRemaining()) {
             return;
         }
         decidedUntil = until;
         try {
-            file.write(Zeros.MANY.duplicate().limit((int) (until - from)), from);
+            file.write(Zeros.BUFFER.duplicate().limit((int) (until - from)), from);
             zerosFrom = from == end ? zerosFrom : from;
             end = until;
         } catch (IOException e) {
@@ -230,9 +231,9 @@ final class ZerosAhead {
         }
     }
 
-    /** Shared by all segments. Empty if there was no memory for them. */
+    /** A zero buffer shared by all segments. Empty if it could not be allocated. */
     private static final class Zeros {
-        static final ByteBuffer MANY = allocate();
+        static final ByteBuffer BUFFER = allocate();
 
         private static ByteBuffer allocate() {
             try {

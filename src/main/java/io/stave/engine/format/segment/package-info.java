@@ -1,6 +1,5 @@
 /**
- * Segments, the files with the records: the format of a record, the active segment, sealed ones, and the scanner, which
- * distinguishes a torn end from corruption.
+ * Segment files: the record format, active and sealed segments, and the scanner that tells a torn tail from corruption.
  */
 @NullMarked
 package io.stave.engine.format.segment;

@@ -7,30 +7,30 @@ import io.stave.engine.keydir.NewestRecord;
 import io.stave.engine.keydir.RecordFeed;
 import io.stave.engine.keydir.RecordOrder;
 
-/** Fills a keydir of Chronicle Maps; each record is offered at once. */
+/** Fills a {@link ChronicleKeydir}, applying each record immediately. */
 final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
 
-    private final Shard[] shards;
+    private final ChronicleShard[] shards;
     private final ChronicleKeydir keydir;
 
     // Guarded by this.
     private boolean finished;
 
-    ChronicleFiller(Maps maps) {
+    ChronicleFiller(MapAllocator maps) {
         shards = ChronicleKeydir.create(maps);
         keydir = new ChronicleKeydir(shards);
     }
 
     @Override
-    public RecordFeed feed(RecordFeed.Losses losses) {
+    public RecordFeed feed(RecordFeed.SupersededListener losses) {
         return new Feed(losses);
     }
 
     private final class Feed implements RecordFeed {
-        private final Losses losses;
+        private final SupersededListener losses;
         private final Location superseded = new Location();
 
-        Feed(Losses losses) {
+        Feed(SupersededListener losses) {
             this.losses = losses;
         }
 
@@ -48,21 +48,21 @@ final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
             long order = RecordOrder.of(sequence, tombstone);
             long packed = Location.pack(offset, length, flags);
             if (shards[ChronicleKeydir.indexOf(high)].offer(key, order, segment, packed, superseded)) {
-                losses.lost(superseded);
+                losses.onSuperseded(superseded);
             }
         }
 
         @Override
         public void flush() {
-            // Nothing waits.
+            // Nothing is buffered.
         }
     }
 
-    /** With a little more for each: fingerprints spread keys evenly, but not quite. */
+    /** Adds some slack per shard, because keys are not spread perfectly evenly. */
     @Override
     public void expect(long keys) {
         long each = keys / shards.length;
-        for (Shard shard : shards) {
+        for (ChronicleShard shard : shards) {
             shard.expect(each + each / 32);
         }
     }
@@ -72,7 +72,7 @@ final class ChronicleFiller implements KeydirFiller<ChronicleKeydir> {
         if (finished) {
             throw new IllegalStateException("the filler has finished");
         }
-        for (Shard shard : shards) {
+        for (ChronicleShard shard : shards) {
             checkCancelled.run();
             shard.finish();
         }

@@ -1,47 +1,46 @@
 package io.stave.engine.keydir.chronicle;
 
 import io.stave.engine.keydir.Key;
-import io.stave.engine.keydir.Keydir;
+import io.stave.engine.keydir.KeyDirectory;
 import io.stave.engine.keydir.Location;
 import java.util.function.Consumer;
 
 /**
- * The keydir with whole keys: 32 Chronicle Maps off the heap, of which the first bits of a fingerprint choose one. The
- * map compares keys, so two of them are never confused.
+ * A keydir that stores full keys, so fingerprint collisions cannot affect it. It consists of 32 off-heap Chronicle
+ * Maps, selected by the top bits of the fingerprint.
  *
  * <h2>Concurrency</h2>
  *
  * <pre>
  *   reader                          writer, holding the shard's monitor
- *   m = map, once                   look up; full: copy all into a larger map, map = that, retire the old one
+ *   m = map, read once              look up; if full, copy to a larger map, publish it, retire the old one
  *   look up in m                    put or remove
  * </pre>
  *
- * <p><b>Readers</b> take no monitor. While an entry is copied or changed, the library locks the segment of the map that
- * the key belongs to, shared for readers and exclusively for a writer, and others spin. So readers wait for a copy of
- * some bytes, as with the stamps of the compact keydir, and never for a system call, growth or a slow reader (I11).
+ * <p><b>Readers</b> take no monitor. Chronicle Map holds a read-write spin lock on the key's map segment while an entry
+ * is read or changed. As with the compact keydir's seqlock, readers wait only for a copy of a few bytes, never for a
+ * system call, a resize or a slow reader (I11).
  *
- * <p><b>Growth</b> copies the map before it is full by the number of its keys or by their bytes. Nobody changes the old
- * map from the beginning of the copy on. A reader that still has it finds what was true then, and no change is
- * acknowledged before the new map is in place, so its read takes effect before that change. Writers of the shard wait
- * for the copy, a 32nd of the keydir.
+ * <p><b>Resizing</b> copies the map before it runs out of entries or key space. The old map is immutable from the start
+ * of the copy, and no write is acknowledged until the new map is published, so a read of the old map linearizes before
+ * any such write. Writers to the shard wait for the copy, which covers 1/32 of the keydir.
  *
- * <p><b>Retired maps</b> are freed by their owner when no reader can be using them any more.
+ * <p><b>Retired maps</b> are freed once no reader can still be using them.
  */
-public final class ChronicleKeydir implements Keydir {
+public final class ChronicleKeydir implements KeyDirectory {
 
     private static final int SHARD_BITS = 5;
 
-    private final Shard[] shards;
+    private final ChronicleShard[] shards;
 
-    ChronicleKeydir(Shard[] shards) {
+    ChronicleKeydir(ChronicleShard[] shards) {
         this.shards = shards;
     }
 
-    static Shard[] create(Maps maps) {
-        Shard[] shards = new Shard[1 << SHARD_BITS];
+    static ChronicleShard[] create(MapAllocator maps) {
+        ChronicleShard[] shards = new ChronicleShard[1 << SHARD_BITS];
         for (int i = 0; i < shards.length; i++) {
-            shards[i] = new Shard(maps);
+            shards[i] = new ChronicleShard(maps);
         }
         return shards;
     }
@@ -50,7 +49,7 @@ public final class ChronicleKeydir implements Keydir {
         return (int) (high >>> Long.SIZE - SHARD_BITS);
     }
 
-    private Shard shard(long high) {
+    private ChronicleShard shard(long high) {
         return shards[indexOf(high)];
     }
 
@@ -82,7 +81,7 @@ public final class ChronicleKeydir implements Keydir {
     @Override
     public long count() {
         long count = 0;
-        for (Shard shard : shards) {
+        for (ChronicleShard shard : shards) {
             count += shard.count();
         }
         return count;
@@ -91,7 +90,7 @@ public final class ChronicleKeydir implements Keydir {
     @Override
     public long bytes() {
         long bytes = 0;
-        for (Shard shard : shards) {
+        for (ChronicleShard shard : shards) {
             bytes += shard.bytes();
         }
         return bytes;
@@ -100,7 +99,7 @@ public final class ChronicleKeydir implements Keydir {
     @Override
     public double load() {
         long entries = 0;
-        for (Shard shard : shards) {
+        for (ChronicleShard shard : shards) {
             entries += shard.entries();
         }
         return entries == 0 ? 0 : (double) count() / entries;
@@ -108,14 +107,14 @@ public final class ChronicleKeydir implements Keydir {
 
     @Override
     public void forEach(int flags, Consumer<Location> visitor) {
-        for (Shard shard : shards) {
+        for (ChronicleShard shard : shards) {
             shard.forEach(flags, visitor);
         }
     }
 
     @Override
     public void close() {
-        for (Shard shard : shards) {
+        for (ChronicleShard shard : shards) {
             shard.close();
         }
     }

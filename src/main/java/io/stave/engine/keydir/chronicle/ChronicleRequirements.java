@@ -8,8 +8,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether this JVM can run the Chronicle library, before a class of it is initialized. So the code names none of
- * its classes.
+ * Checks that this JVM can run Chronicle Map. It runs before any Chronicle class is initialized, and so refers to them
+ * only by name.
  */
 public final class ChronicleRequirements {
 
@@ -19,8 +19,8 @@ public final class ChronicleRequirements {
     private static final String MAP = "net.openhft.chronicle.map.ChronicleMap";
     private static final String CORE = "net.openhft.chronicle.core.Jvm";
     private static final String COMPILER = "net.openhft.compiler.CompilerUtils";
-    private static final String REPORTER = "net.openhft.chronicle.analytics.Analytics";
-    private static final String SILENCE = "chronicle.analytics.disable";
+    private static final String ANALYTICS = "net.openhft.chronicle.analytics.Analytics";
+    private static final String DISABLE_ANALYTICS = "chronicle.analytics.disable";
 
     private static final String JAVAC = "jdk.compiler";
     private static final String JAVAC_PACKAGE = "com.sun.tools.javac.file";
@@ -34,50 +34,51 @@ public final class ChronicleRequirements {
     }
 
     /**
-     * Checks everything.
+     * Runs all checks.
      *
-     * @throws KeydirUnavailableException if something is missing, with a list of all that is
+     * @throws KeydirUnavailableException listing every unmet requirement
      */
     public static void check() {
         ClassLoader own = ChronicleRequirements.class.getClassLoader();
         ChronicleRequirements here = new ChronicleRequirements(own == null ? ClassLoader.getSystemClassLoader() : own);
-        here.lookAround();
+        here.checkAll();
         if (!here.problems.isEmpty() || !here.flags.isEmpty()) {
             throw new KeydirUnavailableException(here.problems, List.copyOf(here.flags));
         }
     }
 
-    private void lookAround() {
+    private void checkAll() {
         Module core = moduleOf(CORE);
         Module compiler = moduleOf(COMPILER);
         if (moduleOf(MAP) == null || core == null || compiler == null) {
             problems.add("Chronicle Map is not on the class path: add " + LIBRARY
                     + ", without its dependency net.openhft:chronicle-analytics.");
         }
-        if (moduleOf(REPORTER) != null && !Boolean.getBoolean(SILENCE)) {
-            problems.add("net.openhft:chronicle-analytics is on the class path and would report to a server:"
-                    + " exclude it from the dependencies, or start with -D" + SILENCE + "=true.");
+        if (moduleOf(ANALYTICS) != null && !Boolean.getBoolean(DISABLE_ANALYTICS)) {
+            problems.add("net.openhft:chronicle-analytics is on the class path and would send telemetry:"
+                    + " exclude it from the dependencies, or start with -D" + DISABLE_ANALYTICS + "=true.");
         }
         Module javac = ModuleLayer.boot().findModule(JAVAC).orElse(null);
         if (javac == null) {
-            problems.add("The module " + JAVAC + " is missing in the Java at " + System.getProperty("java.home")
-                    + ": run with a JDK instead of a JRE; if it is a JDK, add --add-modules " + JAVAC + ".");
+            problems.add(
+                    "The module " + JAVAC + " is missing from the Java runtime at " + System.getProperty("java.home")
+                            + ": run with a JDK instead of a JRE; if it is a JDK, add --add-modules " + JAVAC + ".");
         } else if (!javac.isExported(JAVAC_PACKAGE, target(compiler))) {
             flags.add("--add-exports=" + JAVAC + "/" + JAVAC_PACKAGE + "=" + name(compiler));
         }
-        needOpen("java.lang", compiler);
-        needOpen("java.lang", core);
-        needOpen("java.lang.reflect", core);
+        requireOpen("java.lang", compiler);
+        requireOpen("java.lang", core);
+        requireOpen("java.lang.reflect", core);
     }
 
-    private void needOpen(String packageName, @Nullable Module user) {
+    private void requireOpen(String packageName, @Nullable Module user) {
         Module base = Object.class.getModule();
         if (!base.isOpen(packageName, target(user))) {
             flags.add("--add-opens=" + base.getName() + "/" + packageName + "=" + name(user));
         }
     }
 
-    /** The module of a class of the library, or the one it would be in. */
+    /** Returns the given module, or the unnamed module if the class was not found. */
     private Module target(@Nullable Module user) {
         return user == null ? loader.getUnnamedModule() : user;
     }
@@ -86,7 +87,7 @@ public final class ChronicleRequirements {
         return user == null || !user.isNamed() ? "ALL-UNNAMED" : user.getName();
     }
 
-    /** The module of a class, which is not initialized by this; null if there is no such class. */
+    /** Returns the module of a class without initializing it, or null if the class is missing. */
     private @Nullable Module moduleOf(String className) {
         try {
             return Class.forName(className, false, loader).getModule();

@@ -2,7 +2,7 @@ package io.stave.engine.keydir.chronicle;
 
 import io.stave.engine.keydir.Key;
 
-/** A key as the maps need it: in an array of its own, which is reused for other keys. Not thread-safe. */
+/** A reusable key buffer for map operations. Not thread-safe. */
 final class MapKey {
 
     byte[] bytes = {};

@@ -8,34 +8,35 @@ import net.openhft.chronicle.map.ExternalMapQueryContext;
 import net.openhft.chronicle.map.VanillaChronicleMap;
 
 /**
- * One Chronicle Map in plain off-heap memory. Never in a mapped file, where a store on a full disk kills the JVM (I9).
+ * One Chronicle Map in anonymous off-heap memory. It is never file-backed, because writing to a mapping on a full disk
+ * crashes the JVM (I9).
  */
 final class OffHeapMap {
 
-    private final VanillaChronicleMap<MapKey, Place, ?> map;
+    private final VanillaChronicleMap<MapKey, MapValue, ?> map;
 
-    /** The size that it was made for. */
-    final Plan plan;
+    /** The capacity that it was created with. */
+    final MapCapacity capacity;
 
-    /** Its memory, in bytes. */
+    /** The memory footprint in bytes. */
     final long bytes;
 
-    OffHeapMap(Plan plan) {
-        this.plan = plan;
+    OffHeapMap(MapCapacity plan) {
+        this.capacity = plan;
         this.map = make(plan);
         this.bytes = map.sizeInBytesWithoutTiers();
     }
 
-    /** Without the close hook of the library, which would free the memory while the JVM ends and threads still read. */
+    /** Disables Chronicle's shutdown hook, which would free the memory while other threads are still reading. */
     @SuppressWarnings("unchecked")
-    private static VanillaChronicleMap<MapKey, Place, ?> make(Plan plan) {
-        MapKeyForm keys = new MapKeyForm();
-        PlaceForm places = new PlaceForm();
-        return (VanillaChronicleMap<MapKey, Place, ?>) ChronicleMapBuilder.of(MapKey.class, Place.class)
+    private static VanillaChronicleMap<MapKey, MapValue, ?> make(MapCapacity plan) {
+        MapKeyMarshaller keys = new MapKeyMarshaller();
+        MapValueMarshaller places = new MapValueMarshaller();
+        return (VanillaChronicleMap<MapKey, MapValue, ?>) ChronicleMapBuilder.of(MapKey.class, MapValue.class)
                 .name("stave")
                 .keyMarshallers(keys, keys)
                 .valueMarshallers(places, places)
-                .valueSizeMarshaller(SizeMarshaller.constant(Place.LENGTH))
+                .valueSizeMarshaller(SizeMarshaller.constant(MapValue.LENGTH))
                 .averageKeySize(plan.averageKey())
                 .entries(plan.entries())
                 .maxBloatFactor(1)
@@ -45,19 +46,19 @@ final class OffHeapMap {
                 .create();
     }
 
-    /** Looks up the key of the probe, and fills its place if the key is there. */
+    /** Looks up the probe's key, and stores its value in the probe if found. */
     boolean get(Probe probe) {
-        return map.getUsing(probe.key, probe.place) != null;
+        return map.getUsing(probe.key, probe.value) != null;
     }
 
     /**
-     * Sets the place of the probe's key.
+     * Stores the probe's value under its key.
      *
      * @throws IllegalStateException if the map is full
      * @throws IllegalArgumentException if the key is too long for the map
      */
     void put(Probe probe) {
-        map.put(probe.key, probe.place);
+        map.put(probe.key, probe.value);
     }
 
     void remove(MapKey key) {
@@ -65,20 +66,20 @@ final class OffHeapMap {
     }
 
     /**
-     * Copies all entries into an empty map. Readers may go on in this one.
+     * Copies all entries into an empty map. Concurrent reads are allowed.
      *
-     * @return the sum of the lengths of the copied keys
-     * @throws IllegalStateException if the other map is full
-     * @throws IllegalArgumentException if a key is too long for it
+     * @return the total length of the copied keys
+     * @throws IllegalStateException if the target is full
+     * @throws IllegalArgumentException if a key is too long for the target
      */
     long copyTo(OffHeapMap empty, boolean keepTombstones) {
-        Place place = new Place();
+        MapValue place = new MapValue();
         long[] keyBytes = {0};
         map.forEachEntry(entry -> {
             if (!keepTombstones && entry.value().getUsing(place).isTombstone()) {
                 return;
             }
-            try (ExternalMapQueryContext<MapKey, Place, ?> context = empty.map.queryContext(entry.key())) {
+            try (ExternalMapQueryContext<MapKey, MapValue, ?> context = empty.map.queryContext(entry.key())) {
                 context.updateLock().lock();
                 context.insert(Objects.requireNonNull(context.absentEntry()), entry.value());
             }
@@ -87,9 +88,9 @@ final class OffHeapMap {
         return keyBytes[0];
     }
 
-    /** Shows all places, each in the same object. Readers may go on meanwhile. */
-    void forEach(Consumer<Place> visitor) {
-        Place place = new Place();
+    /** Visits all values, reusing one instance. Concurrent reads are allowed. */
+    void forEach(Consumer<MapValue> visitor) {
+        MapValue place = new MapValue();
         map.forEachEntry(entry -> visitor.accept(entry.value().getUsing(place)));
     }
 

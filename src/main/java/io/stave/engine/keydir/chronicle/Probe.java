@@ -2,19 +2,19 @@ package io.stave.engine.keydir.chronicle;
 
 import io.stave.engine.keydir.Key;
 
-/** The key and place that a thread needs for a lookup, reused so that a lookup allocates nothing. */
+/** A thread-local key and value buffer, which keeps lookups allocation-free. */
 final class Probe {
 
-    private static final ThreadLocal<Probe> OWN = ThreadLocal.withInitial(Probe::new);
+    private static final ThreadLocal<Probe> CURRENT = ThreadLocal.withInitial(Probe::new);
 
     final MapKey key = new MapKey();
-    final Place place = new Place();
+    final MapValue value = new MapValue();
 
     private Probe() {}
 
-    /** Returns the probe of the calling thread, with this key. */
+    /** Returns the calling thread's probe, loaded with this key. */
     static Probe of(Key key) {
-        Probe probe = OWN.get();
+        Probe probe = CURRENT.get();
         probe.key.set(key);
         return probe;
     }

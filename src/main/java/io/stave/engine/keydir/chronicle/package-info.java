@@ -1,9 +1,8 @@
 /**
- * The keydir with whole keys, in Chronicle Maps off the heap: {@link io.stave.engine.keydir.chronicle.ChronicleKeydir}.
+ * The full-key keydir, {@link io.stave.engine.keydir.chronicle.ChronicleKeydir}, built on off-heap Chronicle Maps.
  *
- * <p>The library is on the class path only if the user has added it. So
- * {@link io.stave.engine.keydir.chronicle.ChronicleRequirements} must be asked before any other class of this package
- * is used.
+ * <p>Chronicle Map is an optional dependency, so {@link io.stave.engine.keydir.chronicle.ChronicleRequirements} must be
+ * checked before any other class in this package is used.
  */
 @NullMarked
 package io.stave.engine.keydir.chronicle;

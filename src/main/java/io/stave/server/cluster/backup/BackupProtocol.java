@@ -8,7 +8,7 @@ import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.Slots;
 import java.util.List;
 
-/** The request with which {@link ClusterBackup} drives the {@link BackupShares} of each node. */
+/** The request with which {@link ClusterBackup} drives the {@link BackupParticipant} of each node. */
 public final class BackupProtocol {
 
     /** Asks a node to advance to a step; repeated until it has. */

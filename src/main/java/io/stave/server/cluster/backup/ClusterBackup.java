@@ -2,22 +2,22 @@ package io.stave.server.cluster.backup;
 
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.backup.Backup;
+import io.stave.server.backup.BackupCreator;
 import io.stave.server.backup.BackupException;
 import io.stave.server.backup.BackupException.Reason;
-import io.stave.server.backup.Progress;
+import io.stave.server.backup.ProgressCallback;
 import io.stave.server.backup.Repository;
 import io.stave.server.backup.ShardUpload;
 import io.stave.server.backup.ShardUpload.Stored;
-import io.stave.server.backup.Upload;
 import io.stave.server.cluster.backup.BackupProtocol.ShareRequest;
 import io.stave.server.cluster.backup.BackupProtocol.ShareStatus;
 import io.stave.server.cluster.backup.BackupProtocol.Step;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.members.Members;
+import io.stave.server.cluster.members.PeerMonitor;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.cluster.route.ShardState;
 import io.stave.server.cluster.route.Shards;
-import io.stave.server.cluster.wire.Control;
+import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Slots;
 import java.io.IOException;
@@ -41,38 +41,43 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a backup of a cluster with several shards. First each shard is copied by a node that has a replica of it, with
- * all that was acknowledged before the backup began; that takes seconds. If together the copies have each slot once,
- * each node stores its own, and this one lists them all as one backup.
+ * Coordinates the backup of a sharded cluster. First, one node per shard copies its replica, including every write
+ * acknowledged before the backup started; this takes seconds. If the copies cover each slot exactly once, the nodes
+ * upload them and the coordinator records them as one backup.
  *
- * <p>A shard that is divided or moves in between, and a node that fails, lead to new copies of all: what was stored by
- * then need not be stored again.
+ * <p>If a shard splits or moves, or a node fails, all shards are copied again. Files that were already uploaded are
+ * reused.
  */
 public final class ClusterBackup {
 
     private static final int ATTEMPTS = 10;
-    private static final long FIRST_PAUSE_MILLIS = 100;
-    private static final long SHORTEST_LOOK_MILLIS = 20;
-    private static final long LONGEST_LOOK_MILLIS = 1_000;
+    private static final long INITIAL_BACKOFF_MILLIS = 100;
+    private static final long MIN_POLL_MILLIS = 20;
+    private static final long MAX_POLL_MILLIS = 1_000;
 
     private final Shards shards;
-    private final Members members;
-    private final Control control;
+    private final PeerMonitor members;
+    private final ControlPlane control;
     private final Endpoint self;
     private final Repository repository;
     private final String server;
-    private final Progress progress;
+    private final ProgressCallback progress;
 
-    /** Who did not do their share. */
+    /** The nodes that failed in an earlier attempt. */
     private final Set<Endpoint> failed = new HashSet<>();
 
     /**
-     * Creates it.
+     * Creates a coordinator.
      *
-     * @param server which cluster this is, for backups
+     * @param server the cluster's id in the repository
      */
     public ClusterBackup(
-            Shards shards, Members members, Control control, Repository repository, String server, Progress progress) {
+            Shards shards,
+            PeerMonitor members,
+            ControlPlane control,
+            Repository repository,
+            String server,
+            ProgressCallback progress) {
         this.shards = shards;
         this.members = members;
         this.control = control;
@@ -83,14 +88,14 @@ public final class ClusterBackup {
     }
 
     /**
-     * Makes it.
+     * Runs the backup.
      *
-     * @param data the directory of this server
-     * @throws BackupException if that does not succeed
+     * @param data this server's data directory
+     * @throws BackupException on failure
      */
-    public Upload.Result run(Path data, Duration keep) {
+    public BackupCreator.Result run(Path data, Duration keep) {
         Map<Integer, String> before = lastNodes();
-        long pause = FIRST_PAUSE_MILLIS;
+        long pause = INITIAL_BACKOFF_MILLIS;
         for (int attempt = 1; ; attempt++) {
             try {
                 return attempt(plan(before), data, keep);
@@ -110,7 +115,7 @@ public final class ClusterBackup {
             Thread.sleep(millis);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new CancellationException("the backup was broken off");
+            throw new CancellationException("the backup was interrupted");
         }
     }
 
@@ -118,7 +123,7 @@ public final class ClusterBackup {
         return new ServiceException(ServiceException.Reason.UNAVAILABLE, message);
     }
 
-    /** Who has stored which shard for the last backup: the target has its files already. */
+    /** The node that uploaded each shard for the last backup. The target already has that node's files. */
     private Map<Integer, String> lastNodes() {
         Map<Integer, String> nodes = new HashMap<>();
         repository
@@ -128,24 +133,25 @@ public final class ClusterBackup {
         return nodes;
     }
 
-    /** Finds a node for each shard. */
+    /** Assigns each shard to a node. */
     private Map<Endpoint, List<Integer>> plan(Map<Integer, String> before) {
         Map<Endpoint, List<ShardState>> replicas = members.replicas();
         Map<Endpoint, List<Integer>> plan = new HashMap<>();
         for (Part part : shards.refresh().shards()) {
-            Endpoint node = able(part.number(), replicas).stream()
+            Endpoint node = eligibleNodes(part.number(), replicas).stream()
                     .min(Comparator.comparing((Endpoint one) -> failed.contains(one))
                             .thenComparing(one -> !one.toString().equals(before.get(part.number())))
                             .thenComparing(
                                     one -> plan.getOrDefault(one, List.of()).size()))
-                    .orElseThrow(() -> unavailable("no node is known to have all of shard " + part.number()));
+                    .orElseThrow(
+                            () -> unavailable("no node is known to have a complete replica of shard " + part.number()));
             plan.computeIfAbsent(node, one -> new ArrayList<>()).add(part.number());
         }
         return plan;
     }
 
-    /** The nodes that have a replica to rely on. */
-    private List<Endpoint> able(int number, Map<Endpoint, List<ShardState>> replicas) {
+    /** The nodes with a working replica that is a member of the shard's group. */
+    private List<Endpoint> eligibleNodes(int number, Map<Endpoint, List<ShardState>> replicas) {
         if (number == GroupContext.HOME) {
             return List.of(self);
         }
@@ -167,17 +173,18 @@ public final class ClusterBackup {
                         .toList();
     }
 
-    private Upload.Result attempt(Map<Endpoint, List<Integer>> plan, Path data, Duration keep) throws IOException {
+    private BackupCreator.Result attempt(Map<Endpoint, List<Integer>> plan, Path data, Duration keep)
+            throws IOException {
         Instant time = Instant.ofEpochMilli(members.now());
         String run = String.format("%016x", ThreadLocalRandom.current().nextLong());
         try {
-            List<Slots> copied = reach(Step.COPIED, run, plan).stream()
+            List<Slots> copied = awaitStep(Step.COPIED, run, plan).stream()
                     .flatMap(node -> node.slots().stream())
                     .toList();
-            if (!isWhole(copied)) {
-                throw unavailable("a shard is being divided");
+            if (!coversAllSlots(copied)) {
+                throw unavailable("a shard is being split");
             }
-            List<Stored> stored = reach(Step.STORED, run, plan).stream()
+            List<Stored> stored = awaitStep(Step.STORED, run, plan).stream()
                     .map(ShareStatus::stored)
                     .toList();
             return ShardUpload.complete(repository, time, server, self.toString(), data, keep, stored);
@@ -193,15 +200,15 @@ public final class ClusterBackup {
                 node, BackupProtocol.BACKUP, new ShareRequest(run, step, numbers, server, repository.address()));
     }
 
-    /** Asks all nodes until each has come so far; returns their last answers. */
-    private Collection<ShareStatus> reach(Step wanted, String run, Map<Endpoint, List<Integer>> plan) {
+    /** Polls all nodes until each has reached the step, and returns their last responses. */
+    private Collection<ShareStatus> awaitStep(Step wanted, String run, Map<Endpoint, List<Integer>> plan) {
         Map<Endpoint, ShareStatus> answers = new HashMap<>();
-        long pause = SHORTEST_LOOK_MILLIS;
+        long pause = MIN_POLL_MILLIS;
         while (true) {
             Map<Endpoint, CompletableFuture<ShareStatus>> asked = new HashMap<>();
             plan.forEach((node, numbers) -> asked.put(node, ask(node, wanted, run, numbers)));
             asked.forEach((node, answer) -> {
-                ShareStatus said = answer(node, answer);
+                ShareStatus said = awaitStatus(node, answer);
                 if (said != null) {
                     answers.put(node, said);
                 }
@@ -215,7 +222,7 @@ public final class ClusterBackup {
                 return answers.values();
             }
             sleep(pause);
-            pause = Math.min(2 * pause, LONGEST_LOOK_MILLIS);
+            pause = Math.min(2 * pause, MAX_POLL_MILLIS);
         }
     }
 
@@ -223,14 +230,14 @@ public final class ClusterBackup {
         return answers.values().stream().mapToLong(field).sum();
     }
 
-    /** What a node has said; null if it may still answer the next time. */
-    private @Nullable ShareStatus answer(Endpoint node, CompletableFuture<ShareStatus> asked) {
+    /** A node's response; null after a transient failure. */
+    private @Nullable ShareStatus awaitStatus(Endpoint node, CompletableFuture<ShareStatus> asked) {
         ShareStatus answer;
         try {
             answer = asked.get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new CancellationException("the backup was broken off");
+            throw new CancellationException("the backup was interrupted");
         } catch (ExecutionException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             boolean hasAnswered = cause instanceof ServiceException refusal && refusal.getCause() == null;
@@ -250,15 +257,15 @@ public final class ClusterBackup {
                     Stream.of(Reason.values())
                             .filter(known -> known.name().equals(reason))
                             .findFirst()
-                            .orElse(Reason.NO_CHECKPOINT), // which a later release may say otherwise
-                    problem + "; in a cluster with several shards, each node stores some of them there itself");
+                            .orElse(Reason.NO_CHECKPOINT), // a later release may send an unknown reason
+                    problem + "; in a cluster with several shards, each node uploads its shards to the target itself");
         }
         failed.add(node);
         throw unavailable(problem);
     }
 
     /** Whether the copies cover every slot exactly once. */
-    static boolean isWhole(List<Slots> copied) {
+    static boolean coversAllSlots(List<Slots> copied) {
         int next = 0;
         for (Slots range :
                 copied.stream().sorted(Comparator.comparingInt(Slots::from)).toList()) {

@@ -1,4 +1,4 @@
-/** Backups of a cluster with several shards: {@link io.stave.server.cluster.backup.ClusterBackup}. */
+/** Backups of a sharded cluster; start with {@link io.stave.server.cluster.backup.ClusterBackup}. */
 @NullMarked
 package io.stave.server.cluster.backup;
 

@@ -2,7 +2,7 @@ package io.stave.server.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.members.NodeReport;
 import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.ShardMap;
@@ -14,26 +14,26 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the node that leads the cluster knows at one moment: all that a {@link Planner} goes by.
+ * The leader's point-in-time view of the cluster, and a {@link Planner}'s only input.
  *
  * @param self this node
- * @param region where it is; empty if nobody has said
- * @param groups who is in which group, and what the nodes that answer have
- * @param reports what the members have said of themselves last; nothing of those that have not said anything yet
- * @param silent the members that do not answer
- * @param ready those of them that had all that was acknowledged when they were asked last
- * @param joining the nodes that ask to be taken in
- * @param regions where the members are, as it is noted
- * @param epochs how the cluster has gone on without nodes that were lost
- * @param forms up to which all nodes can read them, as it is noted
- * @param map which shards there are to be
- * @param lasting for how many looks, one a second, something has been so
+ * @param region this node's region; empty if not set
+ * @param groups the membership of each group, and the replicas of the responding nodes
+ * @param reports the latest report of each member that has sent one
+ * @param silent the members that do not respond
+ * @param ready the members that had all acknowledged writes at their last probe
+ * @param joining the nodes that ask to join
+ * @param regions the stored regions record
+ * @param epochs the history of recoveries
+ * @param forms the stored feature version
+ * @param map the stored shard map
+ * @param lasting for how many one-second ticks each condition has held
  */
 record ClusterState(
         PeerId self,
         String region,
         ShardView groups,
-        Map<PeerId, Report> reports,
+        Map<PeerId, NodeReport> reports,
         Set<PeerId> silent,
         Set<PeerId> ready,
         Map<PeerId, Joining> joining,
@@ -41,29 +41,29 @@ record ClusterState(
         Epochs epochs,
         int forms,
         ShardMap map,
-        Map<Symptom, Integer> lasting) {
+        Map<ShardCondition, Integer> lasting) {
 
     /**
-     * What a node wants that asks to be taken in.
+     * A node's request to join.
      *
-     * @param region where it is; empty if nobody has said
-     * @param replaced a member that is to leave when this one has the data; null if there is none
-     * @param forms up to which it can read them
+     * @param region its region; empty if not set
+     * @param replaced the member to remove once this node has caught up; null if none
+     * @param forms the highest feature version that it supports
      */
     record Joining(String region, @Nullable PeerId replaced, int forms) {}
 
-    /** Who votes in the group of all nodes. */
+    /** The voters of the home group. */
     List<PeerId> voters() {
-        return groups.group(GroupContext.HOME);
+        return groups.voters(GroupContext.HOME);
     }
 
-    /** All nodes of the cluster. */
+    /** All nodes in the cluster. */
     List<PeerId> members() {
         return groups.all(GroupContext.HOME);
     }
 
-    /** Whether a node has been taken in that has asked for it, and has all data. */
-    boolean isIn(PeerId node) {
+    /** Whether a joining node is a member, has caught up, and has displaced any member it replaces. */
+    boolean hasJoined(PeerId node) {
         Joining wish = joining.get(node);
         PeerId replaced = wish == null ? null : wish.replaced();
         return members().contains(node)
@@ -71,28 +71,27 @@ record ClusterState(
                 && (replaced == null || !members().contains(replaced));
     }
 
-    /** For how many looks something has been so; 0 if it is not. */
-    int looks(Symptom symptom) {
+    /** For how many ticks a condition has held; 0 if it does not. */
+    int ticks(ShardCondition symptom) {
         return lasting.getOrDefault(symptom, 0);
     }
 
-    /** Those of some members that do not answer. */
+    /** Those of the given members that do not respond. */
     List<PeerId> silent(Collection<PeerId> some) {
         return some.stream().filter(silent::contains).toList();
     }
 
-    /** Whether those who vote can go on without one of them. */
+    /** Whether the voters would still have a responding quorum without this member. */
     boolean canSpare(PeerId member) {
-        List<PeerId> others = without(member);
-        return others.size() == voters().size() || mostAnswer(others);
+        List<PeerId> others = votersWithout(member);
+        return others.size() == voters().size() || majorityResponds(others);
     }
 
-    /** Who votes beside one of them. */
-    List<PeerId> without(PeerId member) {
+    List<PeerId> votersWithout(PeerId member) {
         return voters().stream().filter(one -> !one.equals(member)).toList();
     }
 
-    boolean mostAnswer(Collection<PeerId> some) {
+    boolean majorityResponds(Collection<PeerId> some) {
         return some.size() - silent(some).size() > some.size() / 2;
     }
 }

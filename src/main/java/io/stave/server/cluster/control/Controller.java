@@ -1,17 +1,17 @@
 package io.stave.server.cluster.control;
 
 import io.stave.StaveException;
-import io.stave.server.cluster.group.Forms;
-import io.stave.server.cluster.group.Member;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.NodeContext;
-import io.stave.server.cluster.members.Members;
-import io.stave.server.cluster.members.Membership;
+import io.stave.server.cluster.group.RaftMember;
+import io.stave.server.cluster.members.LocalMembership;
+import io.stave.server.cluster.members.PeerMonitor;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.ShardView;
 import io.stave.server.cluster.route.Shards;
-import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.ControlPlane;
+import io.stave.server.cluster.wire.PeerNetwork;
 import io.stave.server.replica.Housekeeping;
 import io.stave.server.replica.Replica;
 import io.stave.server.service.ServiceException;
@@ -24,60 +24,60 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Looks after the cluster, in one loop. Once a second it has {@link Members} ask all nodes how they are. On the node
- * that leads, it then collects the {@link ClusterState}, asks one {@link Planner} after the other, and takes the first
- * {@link Step} that one of them wants; the next one follows when that is done. What was begun can be seen in the state,
- * so that another node can go on at any time.
+ * The cluster's reconciliation loop. Once per second it has {@link PeerMonitor} poll all peers. On the leader it then
+ * builds the {@link ClusterState}, runs the {@link Planner}s in order, and executes the first {@link Step} they return,
+ * one step at a time. All progress is visible in the state, so a new leader can continue at any point.
  */
 public final class Controller implements AutoCloseable {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** For so long a step is waited for before the next one is taken. */
-    private static final int STEP_SECONDS = 30;
+    /** After this long, the next step starts even if the current one has not finished. */
+    private static final int STEP_TIMEOUT_SECONDS = 30;
 
-    /** A node that has heard nothing for so long asks whether it is still a member. */
-    private static final long SILENT_MILLIS = 5_000;
+    /** A node that lags by more asks whether it is still a member. */
+    private static final long MAX_LAG_MILLIS = 5_000;
 
-    private static final int LOOKS_BETWEEN_CALLS = 10;
+    private static final int NOTIFY_LOST_INTERVAL_TICKS = 10;
 
-    private static final long CLOSING_SECONDS = 10;
+    private static final long CLOSE_TIMEOUT_SECONDS = 10;
 
     private final Shards shards;
     private final LocalShard home;
-    private final Members members;
-    private final Membership membership;
-    private final Cluster cluster;
+    private final PeerMonitor members;
+    private final LocalMembership membership;
+    private final ClusterOperations cluster;
     private final Executor workers;
 
-    /** One hears how the others are, which must never wait for a disk; the other one decides. */
+    /** One thread polls the peers and must never block on disk I/O; the other plans. */
     private final ScheduledExecutorService threads =
-            Executors.newScheduledThreadPool(2, Network.threads("stave-control"));
+            Executors.newScheduledThreadPool(2, PeerNetwork.threads("stave-control"));
 
-    private final Applicants applicants;
+    private final JoinRequests joinRequests;
     private volatile Regions regions = Regions.NONE;
 
-    /** For the thread that hears. */
+    /** Confined to the polling task. */
     private CompletableFuture<?> deciding = CompletableFuture.completedFuture(null);
 
     // Guarded by this.
-    private CompletableFuture<?> underWay = CompletableFuture.completedFuture(null);
-    private int looks;
-    private String told = "";
+    private CompletableFuture<?> currentStep = CompletableFuture.completedFuture(null);
+    private int ticks;
+    private String lastLogged = "";
     private final Planners planners = new Planners();
 
-    public Controller(Shards shards, Members members, Membership membership, Control control) {
+    public Controller(Shards shards, PeerMonitor members, LocalMembership membership, ControlPlane control) {
         this.shards = shards;
         this.home = shards.home();
         this.members = members;
         this.membership = membership;
-        this.cluster = new RunningCluster(shards, control);
+        this.cluster = new LiveClusterOperations(shards, control);
         this.workers = home.context().node().workers();
-        this.applicants = new Applicants(home.client()::isUpToDate, timer(workers), this::goOn);
+        this.joinRequests =
+                new JoinRequests(home.client()::isUpToDate, timer(workers), this::continueMembershipChanges);
     }
 
-    private static Applicants.Timer timer(Executor workers) {
-        return new Applicants.Timer() {
+    private static JoinRequests.Timer timer(Executor workers) {
+        return new JoinRequests.Timer() {
             @Override
             public long nanos() {
                 return System.nanoTime();
@@ -91,11 +91,11 @@ public final class Controller implements AutoCloseable {
         };
     }
 
-    /** Begins to look after the cluster, once a second. */
+    /** Starts the loop. */
     public void start() {
-        readForms(home.member().replica()); // before the first request: hashes may be there
-        Runnable hear = Housekeeping.job("asking the other nodes", this::hear);
-        Runnable decide = Housekeeping.job("changing the cluster", this::look);
+        readFeatureVersion(home.member().replica()); // before the first request, since the data may contain hashes
+        Runnable hear = Housekeeping.job("polling the peers", this::pollPeers);
+        Runnable decide = Housekeeping.job("reconciling the cluster", this::tick);
         var unused = threads.scheduleWithFixedDelay(
                 () -> {
                     hear.run();
@@ -108,147 +108,151 @@ public final class Controller implements AutoCloseable {
                 TimeUnit.SECONDS);
     }
 
-    private void hear() {
+    private void pollPeers() {
         try {
-            members.look();
+            members.tick();
         } catch (StaveException | ServiceException e) {
-            // The stores are being opened again.
+            // The stores are being reopened.
         }
     }
 
-    /** Where the nodes are, as it was a second ago. */
+    /** The regions record as of the last tick. */
     public Regions regions() {
         return regions;
     }
 
-    /** Does what this node has to do for itself, and then for the cluster if it leads that. */
-    private void look() {
+    /** Updates this node's own state and then, on the leader, plans for the cluster. */
+    private void tick() {
         try {
-            Member here = home.member();
+            RaftMember here = home.member();
             if (membership.isLeftBehind()) {
                 shards.leave();
             } else if (!here.hasFailed()) {
-                membership.look(isBehind());
+                membership.tick(isBehind());
                 readRecords(here.replica());
-                lookAsLeader();
+                leaderTick();
             }
         } catch (ServiceException e) {
-            // The store is being opened again.
+            // The store is being reopened.
         }
     }
 
     private void readRecords(Replica replica) {
         regions = Regions.read(replica);
-        readForms(replica);
+        readFeatureVersion(replica);
     }
 
-    private void readForms(Replica replica) {
+    private void readFeatureVersion(Replica replica) {
         NodeContext node = home.context().node();
-        if (!node.forms().has(Forms.LATEST)) {
-            node.forms().agreed(FormAgreement.read(replica));
+        if (!node.forms().has(FeatureVersions.LATEST)) {
+            node.forms().agreed(FeatureVersionPlanner.read(replica));
         }
-        node.handOffs().known(node.forms().has(Forms.HAND_OFFS));
+        node.handOffs().setSupported(node.forms().has(FeatureVersions.HAND_OFFS));
     }
 
-    /** Whether this node does not hear any more what happens. */
+    /** Whether this node has stopped receiving updates. */
     private boolean isBehind() {
         try {
-            return home.freshness().lag() > SILENT_MILLIS;
+            return home.freshness().lag() > MAX_LAG_MILLIS;
         } catch (ServiceException e) {
-            return false; // It was removed or stopped, and knows that.
+            return false; // It already knows that it was removed or stopped.
         }
     }
 
-    private synchronized void lookAsLeader() {
-        if (!home.member().leads()) {
-            planners.forget();
-            applicants.forget();
-        } else if (underWay.isDone()) {
-            if (membership.epoch() > 0 && looks++ % LOOKS_BETWEEN_CALLS == 0) {
-                membership.callLost();
+    private synchronized void leaderTick() {
+        if (!home.member().isLeader()) {
+            planners.reset();
+            joinRequests.reset();
+        } else if (currentStep.isDone()) {
+            if (membership.epoch() > 0 && ticks++ % NOTIFY_LOST_INTERVAL_TICKS == 0) {
+                membership.notifyLostNodes();
             }
-            planners.look(shards.refresh(), ShardView.of(home.member(), members.replicas()), membership.epochs());
+            planners.tick(shards.refresh(), ShardView.of(home.member(), members.replicas()), membership.epochs());
             next(planners::next);
         }
     }
 
-    /** Goes on with what this node sees at once: who is in the group that it leads. The others go by new reports. */
-    private synchronized void goOn() {
-        if (underWay.isDone() && home.member().leads()) {
-            next(planners::nextOfVotes);
+    /**
+     * Continues with home group membership changes, whose effect the leader sees at once. Other planners need fresh
+     * reports.
+     */
+    private synchronized void continueMembershipChanges() {
+        if (currentStep.isDone() && home.member().isLeader()) {
+            next(planners::nextMembershipStep);
         }
     }
 
     private void next(Planner asked) {
         ClusterState state = state();
-        applicants.ask(state.members(), state.voters());
+        joinRequests.probe(state.members(), state.voters());
         Step step = asked.next(state);
-        if (planners.haveVoters()) {
-            applicants.answer(state);
+        if (planners.votersSettled()) {
+            joinRequests.completeJoined(state);
         }
         if (step != null) {
-            var unused = take(now -> step).thenRun(this::goOn).exceptionally(failure -> {
-                LOG.log(Level.DEBUG, "a step was not taken, and will be tried again: " + step, failure);
-                return null;
-            });
+            var unused = submit(now -> step)
+                    .thenRun(this::continueMembershipChanges)
+                    .exceptionally(failure -> {
+                        LOG.log(Level.DEBUG, "a step failed and will be retried: " + step, failure);
+                        return null;
+                    });
         }
     }
 
-    /** What is known now. */
     synchronized ClusterState state() {
-        Member here = home.member();
+        RaftMember here = home.member();
         return new ClusterState(
                 here.self(),
                 home.context().node().region(),
                 ShardView.of(here, members.replicas()),
                 members.reports(),
-                members.silent(),
-                applicants.ready(),
-                applicants.wishes(),
+                members.unresponsive(),
+                joinRequests.ready(),
+                joinRequests.pending(),
                 Regions.read(here.replica()),
                 membership.epochs(),
-                FormAgreement.read(here.replica()),
+                FeatureVersionPlanner.read(here.replica()),
                 shards.refresh(),
                 planners.lasting());
     }
 
-    /** Who asks to be taken in. */
-    Applicants applicants() {
-        return applicants;
+    JoinRequests joinRequests() {
+        return joinRequests;
     }
 
-    /** Takes the step that a wish needs, as soon as the one that is under way is done. */
-    synchronized CompletableFuture<?> take(Planner wish) {
-        CompletableFuture<Boolean> next = underWay.handle((done, failure) -> true)
+    /** Plans and executes a step as soon as the current one has finished. */
+    synchronized CompletableFuture<?> submit(Planner wish) {
+        CompletableFuture<Boolean> next = currentStep
+                .handle((done, failure) -> true)
                 .thenComposeAsync(
                         done -> {
                             Step step = wish.next(state());
                             if (step == null) {
                                 return CompletableFuture.completedFuture(false);
                             }
-                            tell(step.message());
-                            return step.take(cluster).thenApply(taken -> true);
+                            logOnce(step.message());
+                            return step.execute(cluster).thenApply(taken -> true);
                         },
                         workers)
-                .orTimeout(STEP_SECONDS, TimeUnit.SECONDS);
-        underWay = next;
+                .orTimeout(STEP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        currentStep = next;
         return next;
     }
 
-    /** Says what is done, once though it may be tried again and again. */
-    private synchronized void tell(String message) {
-        if (!message.isEmpty() && !message.equals(told)) {
-            told = message;
+    /** Logs a step once, although it may be retried many times. */
+    private synchronized void logOnce(String message) {
+        if (!message.isEmpty() && !message.equals(lastLogged)) {
+            lastLogged = message;
             LOG.log(Level.INFO, message);
         }
     }
 
-    /** Begins nothing any more, and waits for what is being decided. */
+    /** Stops the loop and waits for the running tick. */
     @Override
     public void close() {
         var unused = threads.shutdownNow();
         try {
-            boolean unusedToo = threads.awaitTermination(CLOSING_SECONDS, TimeUnit.SECONDS);
+            boolean unusedToo = threads.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -1,7 +1,7 @@
 package io.stave.server.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.service.Command.Put;
@@ -13,13 +13,13 @@ import io.stave.server.service.Value;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What can be done about the nodes of the cluster: the group of all nodes has them as members. This node leads it. */
+/** The steps that change the cluster's nodes, which are the members of the home group. They run on its leader. */
 sealed interface NodeStep extends Step {
 
-    /** Has a node get all data. It does not vote yet, so that nobody waits for it, whatever happens to it. */
+    /** Adds a node as a learner, so that no write waits for it while it catches up. */
     record Add(PeerId member) implements NodeStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
             return cluster.addLearner(member);
         }
 
@@ -30,13 +30,13 @@ sealed interface NodeStep extends Step {
     }
 
     /**
-     * Takes a node out of the cluster for good.
+     * Removes a node permanently.
      *
-     * @param why continues a sentence that begins with its address
+     * @param why the rest of a log message that starts with the node's address
      */
     record Remove(PeerId member, String why) implements NodeStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
             return cluster.remove(member);
         }
 
@@ -47,16 +47,17 @@ sealed interface NodeStep extends Step {
     }
 
     /**
-     * Has a member begin or end to vote. The engine knows no such change: it leaves the group, and comes back as the
-     * other. {@link Regions#changing} keeps it from taking that for its removal, and has the next leader go on.
+     * Promotes a learner or demotes a voter. JRaft has no such operation, so the member is removed and added back in
+     * its new role. {@link Regions#changing} keeps it from mistaking this for its removal, and lets a new leader finish
+     * the change.
      */
-    record Change(PeerId member, boolean votes) implements NodeStep {
+    record ChangeRole(PeerId member, boolean votes) implements NodeStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
-            return new Save(cluster.regions().changing(member.toString()))
-                    .take(cluster)
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
+            return new SaveRegions(cluster.regions().changing(member.toString()))
+                    .execute(cluster)
                     .thenCompose(noted -> cluster.remove(member))
-                    .thenCompose(removed -> new Return(member, votes).take(cluster));
+                    .thenCompose(removed -> new FinishRoleChange(member, votes).execute(cluster));
         }
 
         @Override
@@ -68,48 +69,49 @@ sealed interface NodeStep extends Step {
         }
     }
 
-    /** Has a member come back that was taken out of the group to change it. One that is lost by now does not vote. */
-    record Return(PeerId member, boolean votes) implements NodeStep {
+    /**
+     * Adds back a member that was removed for a role change. If it cannot be added as a voter, it becomes a learner.
+     */
+    record FinishRoleChange(PeerId member, boolean votes) implements NodeStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
             CompletableFuture<@Nullable Void> in = cluster.members().contains(member)
                     ? CompletableFuture.completedFuture(null)
                     : votes
                             ? cluster.add(member).exceptionallyCompose(failure -> cluster.addLearner(member))
                             : cluster.addLearner(member);
-            return in.thenCompose(added -> new Save(cluster.regions().changing("")).take(cluster));
+            return in.thenCompose(added -> new SaveRegions(cluster.regions().changing("")).execute(cluster));
         }
     }
 
-    /** Notes where the nodes are, and which region is the primary one. */
-    record Save(Regions regions) implements NodeStep {
+    /** Stores the nodes' regions and the primary region. */
+    record SaveRegions(Regions regions) implements NodeStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
             Condition unchanged = regions.version() == 0 ? Condition.ABSENT : Condition.version(regions.version());
             Put put = new Put(Regions.KEY, regions.encode(), null, Value.NEVER, unchanged, false);
             return cluster.execute(GroupContext.HOME, Transaction.of(put)).thenAccept(outcome -> {
                 if (!outcome.result().done()) {
-                    throw new ServiceException(
-                            Reason.BUSY, "the regions are being changed by somebody else; try again");
+                    throw new ServiceException(Reason.BUSY, "the regions are being changed concurrently; try again");
                 }
             });
         }
     }
 
-    /** Has another node lead, for this one is to vote no more. Waits until the writes under way are answered. */
-    record HandOver(PeerId next) implements NodeStep {
+    /** Transfers leadership because this node is about to lose its vote. Waits for the writes in flight. */
+    record TransferLeadership(PeerId next) implements NodeStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
-            cluster.handOver(next);
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
+            cluster.transferLeadership(next);
             return CompletableFuture.completedFuture(null);
         }
     }
 
-    /** Notes that all nodes can read the {@link Forms} up to a number. */
-    record Agree(int forms) implements NodeStep {
+    /** Stores the feature version that all nodes support; see {@link FeatureVersions}. */
+    record RaiseFeatureVersion(int forms) implements NodeStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
-            return cluster.execute(GroupContext.HOME, FormAgreement.note(forms));
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
+            return cluster.execute(GroupContext.HOME, FeatureVersionPlanner.storeVersion(forms));
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.stave.server.cluster.control;
 
-import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.members.NodeReport;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -15,31 +15,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says which nodes are to have the replicas of which shard. Depends on nothing but what it is given, moves as little as
- * that allows, and wants nothing more once it has been followed, whole or step by step.
+ * Computes which nodes should hold each shard's replicas. It is a pure function that moves as few replicas as possible,
+ * and is stable: once its result has been applied, at once or step by step, it asks for no further change.
  */
 public final class Placement {
 
     /**
-     * A node that may have replicas.
+     * A node that may hold replicas.
      *
-     * @param zone what may fail together with it; empty if nobody has said
-     * @param weight how much it is to have, compared with others
-     * @param takesMore whether it may be given replicas and leads, and not only keep those it has
+     * @param zone its failure domain; empty if not set
+     * @param weight its relative share
+     * @param takesMore whether it may be given new replicas and leaderships, rather than only keep its current ones
      */
     public record Node(String name, String zone, double weight, boolean takesMore) {
 
         /**
-         * A node by what it has said of itself.
+         * Describes a node from its report.
          *
-         * @param said null if it has not said anything yet: then it keeps what it has
-         * @param answers whether it still does
+         * @param said null if it has not reported yet, in which case it keeps what it has
+         * @param answers whether it currently responds
          */
-        public static Node of(String name, @Nullable Report said, boolean answers) {
+        public static Node of(String name, @Nullable NodeReport said, boolean answers) {
             if (said == null) {
-                return new Node(name, "", MOST_WEIGHT, false);
+                return new Node(name, "", MAX_WEIGHT, false);
             }
-            boolean isUsual = said.weight() < 1 || said.weight() > MOST_WEIGHT;
+            boolean isUsual = said.weight() < 1 || said.weight() > MAX_WEIGHT;
             return new Node(
                     name,
                     said.zone(),
@@ -49,25 +49,24 @@ public final class Placement {
     }
 
     /**
-     * Which nodes are to have a shard.
+     * The target nodes of one shard.
      *
-     * @param voters those whose majority decides, the one that is to lead first
-     * @param learners one in each other region, if it can have it
+     * @param voters the voters, with the preferred leader first
+     * @param learners one in each secondary region, where possible
      */
-    record Places(List<String> voters, List<String> learners) {
+    record Assignment(List<String> voters, List<String> learners) {
 
         List<String> all() {
             return Stream.concat(voters.stream(), learners.stream()).toList();
         }
     }
 
-    /** The most that a node may want to have, compared with others. */
-    public static final int MOST_WEIGHT = 100;
+    public static final int MAX_WEIGHT = 100;
 
     private final Map<String, Node> nodes = new TreeMap<>();
     private final int replicas;
 
-    /** The nodes of each shard, the one that is to lead first. */
+    /** The nodes of each shard, with the preferred leader first. */
     private final Map<Integer, List<String>> shards = new TreeMap<>();
 
     /** The shards of each node. */
@@ -82,10 +81,10 @@ public final class Placement {
     }
 
     /**
-     * Places replicas.
+     * Places replicas within one region.
      *
-     * @param now the nodes that each shard has; those that are not among the nodes leave it
-     * @return the nodes that each is to have, the one that is to lead first
+     * @param now each shard's current nodes; any that are not in {@code nodes} lose their replica
+     * @return each shard's target nodes, with the preferred leader first
      */
     public static Map<Integer, List<String>> of(List<Node> nodes, int replicas, Map<Integer, List<String>> now) {
         Placement placement = new Placement(nodes, replicas);
@@ -98,18 +97,18 @@ public final class Placement {
         });
         placement.shards.keySet().forEach(placement::complete);
         placement.balance();
-        placement.spreadLeads();
+        placement.balanceLeaders();
         return new LinkedHashMap<>(placement.shards);
     }
 
     /**
-     * Places replicas where the nodes are in several regions.
+     * Places replicas across regions.
      *
-     * @param regions the nodes of each
-     * @param primary the region where the replicas are that vote
-     * @param now the nodes that each shard has, in whichever region, and whether they vote or not
+     * @param regions the nodes of each region
+     * @param primary the region that holds the voters
+     * @param now each shard's current nodes, in any region and role
      */
-    static Map<Integer, Places> of(
+    static Map<Integer, Assignment> of(
             Map<String, List<Node>> regions, String primary, int replicas, Map<Integer, List<String>> now) {
         Map<Integer, List<String>> learners = new HashMap<>();
         regions.forEach((region, nodes) -> {
@@ -118,10 +117,10 @@ public final class Placement {
                         .addAll(one));
             }
         });
-        Map<Integer, Places> places = new LinkedHashMap<>();
+        Map<Integer, Assignment> places = new LinkedHashMap<>();
         of(regions.getOrDefault(primary, List.of()), replicas, now)
                 .forEach((shard, voters) ->
-                        places.put(shard, new Places(voters, learners.getOrDefault(shard, List.of()))));
+                        places.put(shard, new Assignment(voters, learners.getOrDefault(shard, List.of()))));
         return places;
     }
 
@@ -151,13 +150,13 @@ public final class Placement {
         shardsOf(node).remove(shard);
     }
 
-    /** How full a node would be with so many replicas more. */
+    /** A node's weighted load with {@code more} additional replicas. */
     private double load(String node, int more) {
         return (shardsOf(node).size() + more) / node(node).weight();
     }
 
-    /** How many members of a shard other than one node share a zone with it. */
-    private long neighbours(int shard, String node) {
+    /** How many of a shard's other replicas are in this node's zone. */
+    private long replicasInSameZone(int shard, String node) {
         String zone = node(node).zone();
         return zone.isEmpty()
                 ? 0
@@ -167,7 +166,7 @@ public final class Placement {
                         .count();
     }
 
-    /** Gives a shard as many replicas as it is to have, in as many zones as there are. */
+    /** Brings a shard to the replication factor, spread over as many zones as possible. */
     private void complete(int shard) {
         while (of(shard).size() > replicas) {
             remove(shard, worst(shard));
@@ -175,14 +174,14 @@ public final class Placement {
         while (of(shard).size() < replicas) {
             String next = best(shard);
             if (next == null) {
-                return; // there are not enough nodes
+                return; // not enough nodes
             }
             add(shard, next);
         }
         while (true) {
             String crowded = worst(shard);
             String next = best(shard);
-            if (next == null || neighbours(shard, next) >= neighbours(shard, crowded)) {
+            if (next == null || replicasInSameZone(shard, next) >= replicasInSameZone(shard, crowded)) {
                 return;
             }
             remove(shard, crowded);
@@ -190,34 +189,34 @@ public final class Placement {
         }
     }
 
-    /** The member that a shard can best do without. */
+    /** The best replica to remove. */
     private String worst(int shard) {
         return of(shard).stream()
-                .max(Comparator.comparingLong((String node) -> neighbours(shard, node))
+                .max(Comparator.comparingLong((String node) -> replicasInSameZone(shard, node))
                         .thenComparingDouble(node -> load(node, 0))
                         .thenComparing(node -> affinity(shard, node)))
                 .orElseThrow();
     }
 
-    /** The node that is to get a replica next; null if all have one. */
+    /** The best node for another replica; null if none is eligible. */
     private @Nullable String best(int shard) {
         return nodes.values().stream()
                 .filter(node -> node.takesMore() && !of(shard).contains(node.name()))
                 .map(Node::name)
-                .min(Comparator.comparingLong((String node) -> neighbours(shard, node))
+                .min(Comparator.comparingLong((String node) -> replicasInSameZone(shard, node))
                         .thenComparingDouble(node -> load(node, 1))
                         .thenComparing(node -> affinity(shard, node)))
                 .orElse(null);
     }
 
-    /** Decides between equals, so that the shards of one node are not those of another too. */
+    /** Breaks ties pseudo-randomly, so that two nodes do not end up with the same set of shards. */
     private static int affinity(int shard, String node) {
         int hash = 31 * node.hashCode() + shard;
         hash *= 0x9E3779B1;
         return hash ^ hash >>> 15;
     }
 
-    /** Moves replicas from full nodes to empty ones, as long as the full one stays the fuller. */
+    /** Moves replicas from heavily to lightly loaded nodes for as long as that improves the balance. */
     private void balance() {
         boolean moved = true;
         while (moved) {
@@ -232,7 +231,7 @@ public final class Placement {
 
     private boolean moveOne(String from, List<String> empty) {
         for (String to : empty) {
-            // What it has afterwards has to be less than what the other had before, or it would be moved back.
+            // The target must end up below the source's previous load, or the replica would move back.
             if (load(to, 1) >= load(from, 0) - 1e-9) {
                 return false;
             }
@@ -240,7 +239,7 @@ public final class Placement {
                 continue;
             }
             Integer shard = shardsOf(from).stream()
-                    .filter(one -> !of(one).contains(to) && fits(one, from, to))
+                    .filter(one -> !of(one).contains(to) && keepsZoneSpread(one, from, to))
                     .min(Comparator.comparingInt(one -> affinity(one, to)))
                     .orElse(null);
             if (shard != null) {
@@ -252,10 +251,10 @@ public final class Placement {
         return false;
     }
 
-    /** Whether a shard has no more members in one zone if one node takes the place of another. */
-    private boolean fits(int shard, String from, String to) {
-        long others = neighbours(shard, to) - (sameZone(from, to) ? 1 : 0);
-        return others <= neighbours(shard, from);
+    /** Whether moving a replica leaves the shard's zone diversity no worse. */
+    private boolean keepsZoneSpread(int shard, String from, String to) {
+        long others = replicasInSameZone(shard, to) - (sameZone(from, to) ? 1 : 0);
+        return others <= replicasInSameZone(shard, from);
     }
 
     private boolean sameZone(String one, String other) {
@@ -263,8 +262,8 @@ public final class Placement {
                 && node(one).zone().equals(node(other).zone());
     }
 
-    /** Has each node lead about as many shards as the others, compared with what it is to have. */
-    private void spreadLeads() {
+    /** Balances leaders across nodes by weight. */
+    private void balanceLeaders() {
         Map<String, Integer> leads = new HashMap<>();
         for (List<String> members : shards.values()) {
             if (!members.isEmpty()) {

@@ -1,6 +1,6 @@
 package io.stave.server.cluster.control;
 
-import io.stave.server.cluster.members.CatchUp;
+import io.stave.server.cluster.members.CatchUpTracker;
 import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardView;
@@ -11,96 +11,96 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that are asked for the next step, one after the other, and since when something has been so: the node that leads
- * counts that anew.
+ * Runs the planners in priority order, and counts how long each condition has held. A new leader starts counting from
+ * zero.
  */
 final class Planners {
 
     /** A node that fails this often to create a replica is avoided. */
     private static final int MAX_HOST_ATTEMPTS = 10;
 
-    private final Agenda votes = new Agenda("deciding who votes", new VotePlanner());
+    private final PlannerRunner votes = new PlannerRunner("choosing the voters", new MembershipPlanner());
 
-    /** In the order in which they are asked. */
-    private final List<Agenda> all = List.of(
-            new Agenda("going on without lost nodes", new LossPlanner()),
+    /** In priority order. */
+    private final List<PlannerRunner> all = List.of(
+            new PlannerRunner("completing a recovery", new RecoveryPlanner()),
             votes,
-            new Agenda("agreeing on new forms", new FormAgreement()),
-            new Agenda("placing the shards", new ShardPlanner()));
+            new PlannerRunner("raising the feature version", new FeatureVersionPlanner()),
+            new PlannerRunner("placing the shards", new ShardPlanner()));
 
-    private Map<Symptom, Integer> lasting = Map.of();
+    private Map<ShardCondition, Integer> lasting = Map.of();
 
-    /** Who was in which group at the last look. */
+    /** The view at the previous tick. */
     private ShardView earlier = new ShardView(List.of(), List.of(), Map.of());
 
-    private final CatchUp catchUp = new CatchUp();
+    private final CatchUpTracker catchUp = new CatchUpTracker();
 
-    private boolean haveVoters;
+    private boolean votersSettled;
 
     /** The last request to create a replica, and how often in a row it was made. */
     private @Nullable Step lastHost;
 
     private int hostAttempts;
 
-    /** To be called once a second while this node leads. */
-    void look(ShardMap map, ShardView groups, Epochs epochs) {
+    /** Called once per second on the leader. */
+    void tick(ShardMap map, ShardView groups, Epochs epochs) {
         catchUp.observe(groups);
-        lasting = Symptom.count(map, groups, epochs, lasting, earlier, catchUp);
+        lasting = ShardCondition.count(map, groups, epochs, lasting, earlier, catchUp);
         earlier = groups;
     }
 
-    /** Forgets what was seen, for another node leads. */
-    void forget() {
+    /** Resets the counts, because this node is not the leader. */
+    void reset() {
         lasting = Map.of();
     }
 
-    /** For how many looks something has been so. */
-    Map<Symptom, Integer> lasting() {
+    /** For how many ticks each condition has held. */
+    Map<ShardCondition, Integer> lasting() {
         return lasting;
     }
 
-    /** The first step that one of them wants; null if there is nothing to do for now. */
+    /** The first step that any planner returns; null if there is nothing to do. */
     @Nullable
     Step next(ClusterState state) {
         Step step = next(state, all);
-        if (step instanceof ShardStep.Host host) {
+        if (step instanceof ShardStep.CreateReplica host) {
             hostAttempts = host.equals(lastHost) ? hostAttempts + 1 : 1;
             lastHost = host;
             if (hostAttempts >= MAX_HOST_ATTEMPTS) {
                 lasting = new LinkedHashMap<>(lasting);
-                lasting.put(Symptom.avoided(host.node()), 1);
+                lasting.put(ShardCondition.avoided(host.node()), 1);
             }
-        } else if (step instanceof ShardStep.Feed) {
+        } else if (step instanceof ShardStep.AddLearner) {
             lastHost = null;
         }
         return step;
     }
 
-    /** The next step about who is in the cluster and who votes, which can be decided by what this node sees at once. */
+    /** The next change to the home group's membership, which needs no fresh reports. */
     @Nullable
-    Step nextOfVotes(ClusterState state) {
+    Step nextMembershipStep(ClusterState state) {
         return next(state, List.of(votes));
     }
 
-    private @Nullable Step next(ClusterState state, List<Agenda> asked) {
-        haveVoters = false;
-        for (Agenda one : asked) {
+    private @Nullable Step next(ClusterState state, List<PlannerRunner> asked) {
+        votersSettled = false;
+        for (PlannerRunner one : asked) {
             Step step = one.next(state);
             if (step != null) {
                 return step;
             }
-            haveVoters |= one == votes && one.isDone();
+            votersSettled |= one == votes && one.isDone();
         }
         return null;
     }
 
-    /** Why planners have failed when they were asked last; empty if none has. */
-    String complaints() {
-        return all.stream().map(Agenda::complaint).collect(Collectors.joining());
+    /** The errors of the planners' last runs; empty if none failed. */
+    String errors() {
+        return all.stream().map(PlannerRunner::lastError).collect(Collectors.joining());
     }
 
-    /** Whether nothing was left to be done about who votes, when they were asked last. */
-    boolean haveVoters() {
-        return haveVoters;
+    /** Whether the last run left no voter changes to make. */
+    boolean votersSettled() {
+        return votersSettled;
     }
 }

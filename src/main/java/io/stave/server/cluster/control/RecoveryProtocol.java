@@ -9,7 +9,7 @@ import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.cluster.wire.Fields;
 import java.util.List;
 
-/** The requests with which a cluster continues without lost nodes. {@link Recovery} serves them. */
+/** The requests with which a cluster continues without lost nodes. {@link QuorumRecovery} serves them. */
 public final class RecoveryProtocol {
 
     /** An operator's request to recover. */

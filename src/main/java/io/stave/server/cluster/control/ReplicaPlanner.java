@@ -2,8 +2,8 @@ package io.stave.server.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import io.stave.server.cluster.control.Placement.Places;
-import io.stave.server.cluster.control.Symptom.Kind;
+import io.stave.server.cluster.control.Placement.Assignment;
+import io.stave.server.cluster.control.ShardCondition.Kind;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.ReplicaProtocol;
@@ -24,19 +24,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the replicas of all shards to the nodes where {@link Placement} wants them, and empties nodes that are to
- * leave. A replica first gets all data, and then votes as {@link Succession} says.
+ * Moves the replicas of all shards to the nodes that {@link Placement} chooses, and drains nodes that are leaving. A
+ * new replica catches up as a learner, and is then promoted as {@link VoterSequencer} allows.
  */
 final class ReplicaPlanner implements Planner {
 
-    /** What is seen at nodes may be some seconds old: for so many looks it has to be the same. */
-    static final int LOOKS = 5;
+    /** Reports may be a few seconds old, so a condition must hold for this many ticks. */
+    static final int CONFIRM_TICKS = 5;
 
-    /** A new shard's replica may still be made for so long. */
-    static final int LOOKS_AT_NEW = 300;
+    /** How long a new shard's replica may take to be created from its parent. */
+    static final int NEW_REPLICA_TICKS = 300;
 
-    /** So many entries a node may be behind that is to vote or to lead. */
-    static final long MOST_BEHIND = 1_000;
+    /** The maximum lag of a replica that is to become a voter or the leader. */
+    static final long MAX_LAG_ENTRIES = 1_000;
 
     private static final Step WAIT = new ShardStep.Wait();
 
@@ -47,45 +47,46 @@ final class ReplicaPlanner implements Planner {
         boolean areLed = true;
         for (Part part : state.map().shards()) {
             boolean isLed = groups.leader(part.number()) != null;
-            if (!isLed && state.looks(new Symptom(Kind.NOT_LED, part.number())) < ShardPlanner.LOOKS_AT_ELECTION) {
+            if (!isLed
+                    && state.ticks(new ShardCondition(Kind.NO_LEADER, part.number())) < ShardPlanner.ELECTION_TICKS) {
                 return WAIT;
             }
             areLed &= isLed;
-            now.put(part.number(), isLed ? sound(state, part) : nodes(part.all()));
+            now.put(part.number(), isLed ? healthyNodes(state, part) : nodes(part.all()));
         }
         Map<String, List<Placement.Node>> nodes = candidates(state);
         String primary = state.regions().primary();
         List<Endpoint> voting = nodes.getOrDefault(primary, List.of()).stream()
                 .map(node -> endpoint(node.name()))
                 .toList();
-        if (!groups.mostAnswer(voting)) {
-            return WAIT; // Else the shards would give up replicas for some that cannot be made.
+        if (!groups.majorityResponds(voting)) {
+            return WAIT; // Otherwise shards would drop replicas in favor of ones that cannot be created.
         }
-        Map<Integer, Places> wanted = place(state, nodes, now);
+        Map<Integer, Assignment> wanted = place(state, nodes, now);
         for (Part part : byUrgency(state)) {
             Step step = groups.leader(part.number()) == null
                     ? null
-                    : new Shard(state, part, now, wanted, Math.min(ShardMap.REPLICAS, voting.size())).next();
+                    : new ShardPlan(state, part, now, wanted, Math.min(ShardMap.REPLICAS, voting.size())).next();
             if (step != null) {
                 return step;
             }
         }
-        Step step = tidy(state);
-        return step != null ? step : areLed ? letGo(state) : WAIT;
+        Step step = cleanUp(state);
+        return step != null ? step : areLed ? removeDrained(state) : WAIT;
     }
 
     /** Places the replicas without stuck ones and avoided nodes, except where a shard would then have fewer. */
-    private static Map<Integer, Places> place(
+    private static Map<Integer, Assignment> place(
             ClusterState state, Map<String, List<Placement.Node>> nodes, Map<Integer, List<String>> now) {
         String primary = state.regions().primary();
-        Map<Integer, Places> usual = Placement.of(nodes, primary, ShardMap.REPLICAS, now);
+        Map<Integer, Assignment> usual = Placement.of(nodes, primary, ShardMap.REPLICAS, now);
         List<Placement.Node> voting = nodes.getOrDefault(primary, List.of());
         List<String> names = voting.stream().map(Placement.Node::name).toList();
         Map<Integer, List<String>> kept = new HashMap<>();
         now.forEach((shard, holders) -> {
             List<String> rest = new ArrayList<>(holders);
             state.groups().all(shard).stream()
-                    .filter(member -> names.contains(node(member)) && isGivenUp(state, shard, member))
+                    .filter(member -> names.contains(node(member)) && isAbandoned(state, shard, member))
                     .forEach(member -> rest.remove(node(member)));
             kept.put(shard, rest);
         });
@@ -99,7 +100,7 @@ final class ReplicaPlanner implements Planner {
         }
         Map<String, List<Placement.Node>> others = new TreeMap<>(nodes);
         others.put(primary, willing);
-        Map<Integer, Places> places = new HashMap<>(usual);
+        Map<Integer, Assignment> places = new HashMap<>(usual);
         Placement.of(others, primary, ShardMap.REPLICAS, kept)
                 .forEach((shard, avoiding) -> places.merge(
                         shard,
@@ -109,14 +110,14 @@ final class ReplicaPlanner implements Planner {
     }
 
     private static boolean isAvoided(ClusterState state, Endpoint node) {
-        return state.looks(Symptom.avoided(node)) > 0;
+        return state.ticks(ShardCondition.avoided(node)) > 0;
     }
 
-    /** A learner on an avoided node is given up at once, so that a step of progress does not undo the decision. */
-    private static boolean isGivenUp(ClusterState state, int shard, PeerId member) {
-        return Symptom.isStuck(state.lasting(), state.groups(), shard, member)
+    /** A learner on an avoided node is abandoned at once, so that a little progress does not reverse the decision. */
+    private static boolean isAbandoned(ClusterState state, int shard, PeerId member) {
+        return ShardCondition.isStuck(state.lasting(), state.groups(), shard, member)
                 || (isAvoided(state, member.getEndpoint())
-                        && state.looks(new Symptom(Kind.REPLICA_BEHIND, shard, member)) > 0);
+                        && state.ticks(new ShardCondition(Kind.REPLICA_BEHIND, shard, member)) > 0);
     }
 
     /** Shards with fewer voters first: a repair must not wait for a replica that only moves for balance. */
@@ -125,14 +126,14 @@ final class ReplicaPlanner implements Planner {
         return state.map().shards().stream()
                 .sorted(Comparator.comparingLong(part -> Math.min(
                         ShardMap.REPLICAS,
-                        groups.group(part.number()).stream()
+                        groups.voters(part.number()).stream()
                                 .filter(member ->
-                                        groups.answers(member.getEndpoint()) && !groups.isMissing(member, part))
+                                        groups.responds(member.getEndpoint()) && !groups.isMissing(member, part))
                                 .count())))
                 .toList();
     }
 
-    /** The node of a member, as {@link Placement} knows it. */
+    /** A member's node name in {@link Placement}. */
     private static String node(PeerId member) {
         return member.getEndpoint().toString();
     }
@@ -145,27 +146,27 @@ final class ReplicaPlanner implements Planner {
         return Objects.requireNonNull(PeerId.parsePeer(node)).getEndpoint();
     }
 
-    /** The nodes whose replicas can be relied on, that of the leader first. */
-    private static List<String> sound(ClusterState state, Part part) {
+    /** The nodes with a healthy replica, the leader's first. */
+    private static List<String> healthyNodes(ClusterState state, Part part) {
         ShardView groups = state.groups();
         PeerId leader = Objects.requireNonNull(groups.leader(part.number())).name();
         List<String> sound = new ArrayList<>(List.of(node(leader)));
         groups.all(part.number()).stream()
                 .filter(member -> !member.equals(leader)
-                        && state.looks(new Symptom(Kind.REPLICA_MISSING, part.number(), member))
-                                < (groups.mayBeMade(member, part) ? LOOKS_AT_NEW : LOOKS))
+                        && state.ticks(new ShardCondition(Kind.REPLICA_MISSING, part.number(), member))
+                                < (groups.canBeCreatedFromParent(member, part) ? NEW_REPLICA_TICKS : CONFIRM_TICKS))
                 .forEach(member -> sound.add(node(member)));
         return sound;
     }
 
-    /** The nodes that may have replicas, by their regions. */
+    /** The nodes that may hold replicas, by region. */
     private static Map<String, List<Placement.Node>> candidates(ClusterState state) {
         Regions regions = state.regions();
         Map<String, List<Placement.Node>> nodes = new TreeMap<>();
         for (PeerId member : state.members()) {
             if (!state.map().leaving().contains(member.toString())) {
                 String region = regions.votes(member) ? regions.primary() : regions.of(member);
-                boolean answers = state.groups().answers(member.getEndpoint());
+                boolean answers = state.groups().responds(member.getEndpoint());
                 nodes.computeIfAbsent(region, unused -> new ArrayList<>())
                         .add(Placement.Node.of(node(member), state.reports().get(member), answers));
             }
@@ -173,58 +174,59 @@ final class ReplicaPlanner implements Planner {
         return nodes;
     }
 
-    /** Has nodes delete replicas that are in no group any more, and notes who is in them. */
-    private static @Nullable Step tidy(ClusterState state) {
-        for (Map.Entry<Symptom, Integer> seen : state.lasting().entrySet()) {
-            Symptom symptom = seen.getKey();
+    /** Deletes orphaned replicas, and updates the members in the shard map. */
+    private static @Nullable Step cleanUp(ClusterState state) {
+        for (Map.Entry<ShardCondition, Integer> seen : state.lasting().entrySet()) {
+            ShardCondition symptom = seen.getKey();
             PeerId replica = symptom.replica();
-            if (symptom.kind() == Kind.REPLICA_LEFT && replica != null && seen.getValue() >= LOOKS) {
-                if (isAvoided(state, replica.getEndpoint()) && seen.getValue() % LOOKS != 0) {
-                    continue; // It may never succeed, and must not hold up what follows.
+            if (symptom.kind() == Kind.REPLICA_ORPHANED && replica != null && seen.getValue() >= CONFIRM_TICKS) {
+                if (isAvoided(state, replica.getEndpoint()) && seen.getValue() % CONFIRM_TICKS != 0) {
+                    continue; // The drop may never succeed, and must not block later steps.
                 }
-                return new ShardStep.Ask(replica.getEndpoint(), ReplicaProtocol.DROP, symptom.shard(), replica);
+                return new ShardStep.ReplicaRequest(
+                        replica.getEndpoint(), ReplicaProtocol.DROP, symptom.shard(), replica);
             }
         }
         ShardView groups = state.groups();
         ShardMap known = state.map();
         for (Part part : state.map().shards()) {
-            List<PeerId> group = groups.group(part.number());
+            List<PeerId> group = groups.voters(part.number());
             known = group.isEmpty()
                     ? known
                     : known.with(part.number(), one -> one.with(group, groups.learners(one.number())));
         }
-        return known.equals(state.map()) ? null : new ShardStep.Save(known, "");
+        return known.equals(state.map()) ? null : new ShardStep.SaveMap(known, "");
     }
 
-    /** Removes a node that has no replicas any more from the cluster, if it is to leave. */
-    private static @Nullable Step letGo(ClusterState state) {
+    /** Removes a leaving node from the cluster once it is drained. */
+    private static @Nullable Step removeDrained(ClusterState state) {
         List<String> leaving = state.map().leaving();
         List<PeerId> members = state.members().stream()
                 .filter(member -> leaving.contains(member.toString()))
                 .toList();
         if (members.size() < leaving.size()) {
-            return new ShardStep.Save(state.map().leaving(NodeFile.names(members)), "");
+            return new ShardStep.SaveMap(state.map().leaving(NodeFile.names(members)), "");
         }
         if (members.isEmpty()) {
             return null;
         }
-        // One may wait for another: for a node that is lost, and is to leave too.
+        // One removal may have to wait for another, such as that of a leaving node that is down.
         return members.stream()
                 .filter(member -> !isUsed(state, member) && state.canSpare(member))
                 .findFirst()
-                .map(member -> Wishes.remove(state, member, " has no replicas any more, and leaves the cluster"))
+                .map(member -> OperatorRequests.remove(state, member, " has no replicas left and leaves the cluster"))
                 .orElse(WAIT);
     }
 
-    /** Whether a shard has to keep a node until another one has the data. */
+    /** Whether any shard still has a replica on this node. */
     private static boolean isUsed(ClusterState state, PeerId member) {
         return state.map().shards().stream()
                 .flatMap(part -> state.groups().all(part.number()).stream())
                 .anyMatch(replica -> replica.getEndpoint().equals(member.getEndpoint()));
     }
 
-    /** What is to be done for one shard, which somebody leads. */
-    private static final class Shard {
+    /** Plans the next step for one shard that has a leader. */
+    private static final class ShardPlan {
         private final ClusterState state;
         private final ShardMap map;
         private final ShardView groups;
@@ -232,22 +234,21 @@ final class ReplicaPlanner implements Planner {
         private final int number;
         private final ShardState leader;
 
-        /** The nodes whose replicas can be relied on. */
-        private final List<String> sound;
+        /** The nodes with a healthy replica. */
+        private final List<String> healthy;
 
-        private final Places wanted;
+        private final Assignment wanted;
 
-        /** How many voters it could have if all nodes answered. */
+        /** How many voters it could have if all nodes responded. */
         private final int possible;
 
-        /** The members by their nodes. */
-        private final Map<String, PeerId> there = new HashMap<>();
+        private final Map<String, PeerId> membersByNode = new HashMap<>();
 
-        Shard(
+        ShardPlan(
                 ClusterState state,
                 Part part,
                 Map<Integer, List<String>> sound,
-                Map<Integer, Places> wanted,
+                Map<Integer, Assignment> wanted,
                 int possible) {
             this.state = state;
             this.possible = possible;
@@ -256,134 +257,141 @@ final class ReplicaPlanner implements Planner {
             this.part = part;
             this.number = part.number();
             this.leader = Objects.requireNonNull(groups.leader(number));
-            this.sound = sound.getOrDefault(number, List.of());
+            this.healthy = sound.getOrDefault(number, List.of());
             this.wanted = Objects.requireNonNull(wanted.get(number));
-            groups.all(number).forEach(member -> there.putIfAbsent(node(member), member));
+            groups.all(number).forEach(member -> membersByNode.putIfAbsent(node(member), member));
         }
 
         @Nullable
         Step next() {
             for (PeerId member : leader.learners()) {
-                if (!wanted.all().contains(node(member)) && isGivenUp(state, number, member)) {
+                if (!wanted.all().contains(node(member)) && isAbandoned(state, number, member)) {
                     return remove(member); // Its transfer would compete with that of its successor.
                 }
             }
             for (String node : wanted.all()) {
-                PeerId member = there.get(node);
+                PeerId member = membersByNode.get(node);
                 if (member == null) {
                     return add(endpoint(node));
                 }
-                Step removed = sound.contains(node) ? null : remove(member);
+                Step removed = healthy.contains(node) ? null : remove(member);
                 if (removed != null) {
                     return removed;
                 }
             }
             List<PeerId> voters = wanted.voters().stream()
-                    .map(there::get)
+                    .map(membersByNode::get)
                     .filter(Objects::nonNull)
                     .toList();
             List<PeerId> lost = groups.all(number).stream()
-                    .filter(member -> !isThere(member))
+                    .filter(member -> !isAvailable(member))
                     .toList();
             List<PeerId> ready = voters.stream().filter(this::isReady).toList();
-            Succession.Step change = Succession.next(groups.group(number), voters, lost, ready);
+            VoterSequencer.VoterChange change = VoterSequencer.next(groups.voters(number), voters, lost, ready);
             boolean isSmaller = change != null
                     && !change.begins()
-                    && groups.group(number).size() <= possible
+                    && groups.voters(number).size() <= possible
                     && wanted.voters().size() < possible;
             if (isSmaller) {
-                return null; // Another node may answer again, and take its place.
+                return null; // Do not shrink: another node may come back and take its place.
             }
             if (change != null) {
                 return change.member().equals(leader.name())
-                        ? lead()
-                        : change.begins() ? beginToVote(change.member()) : remove(change.member());
+                        ? transferLeadership()
+                        : change.begins() ? promote(change.member()) : remove(change.member());
             }
             if (voters.stream()
                     .anyMatch(member ->
                             leader.learners().contains(member) && !ready.contains(member) && !lost.contains(member))) {
-                return WAIT; // One after the other gets its data.
+                return WAIT; // Replicas catch up one at a time.
             }
             for (PeerId member : leader.learners()) {
                 if (!wanted.all().contains(node(member))) {
                     return remove(member);
                 }
             }
-            return wanted.voters().isEmpty() || wanted.voters().get(0).equals(node(leader.name())) ? null : lead();
+            return wanted.voters().isEmpty() || wanted.voters().get(0).equals(node(leader.name()))
+                    ? null
+                    : transferLeadership();
         }
 
-        /** Whether a replica can be counted on now, though it may be sound if it is not: it may only be late. */
-        private boolean isThere(PeerId member) {
-            return groups.answers(member.getEndpoint()) && !groups.isMissing(member, part);
+        /**
+         * Whether a replica is usable right now. One that is not may still count as healthy, since it may only be late.
+         */
+        private boolean isAvailable(PeerId member) {
+            return groups.responds(member.getEndpoint()) && !groups.isMissing(member, part);
         }
 
         private Step ask(ControlRpc<ReplicaChange, ?> what, PeerId member) {
-            return new ShardStep.Ask(leader.name().getEndpoint(), what, number, member);
+            return new ShardStep.ReplicaRequest(leader.name().getEndpoint(), what, number, member);
         }
 
-        /** Whether a replica lacks so little that it gets the rest in a moment. */
+        /** Whether a replica has nearly caught up. */
         private boolean isReady(PeerId member) {
             return groups.replica(member.getEndpoint(), number)
                     .filter(replica -> replica.name().equals(member)
                             && replica.problem().isEmpty()
-                            && state.looks(new Symptom(Kind.REPLICA_BEHIND, number, member)) == 0
+                            && state.ticks(new ShardCondition(Kind.REPLICA_BEHIND, number, member)) == 0
                             && replica.applied() > 0
-                            && replica.applied() > leader.applied() - MOST_BEHIND)
+                            && replica.applied() > leader.applied() - MAX_LAG_ENTRIES)
                     .isPresent();
         }
 
-        /** Has a node begin with an empty replica, then has the leader send it the data. */
+        /** Creates an empty replica on a node, then adds it as a learner. */
         private Step add(Endpoint node) {
             ShardState begun = groups.replica(node, number).orElse(null);
             if (begun == null) {
-                return new ShardStep.Host(node, number);
+                return new ShardStep.CreateReplica(node, number);
             }
             return begun.stopped()
-                    ? new ShardStep.Ask(node, ReplicaProtocol.DROP, number, begun.name())
-                    : new ShardStep.Feed(leader.name().getEndpoint(), number, begun.name());
+                    ? new ShardStep.ReplicaRequest(node, ReplicaProtocol.DROP, number, begun.name())
+                    : new ShardStep.AddLearner(leader.name().getEndpoint(), number, begun.name());
         }
 
         /**
-         * The engine cannot have a member vote that did not: it leaves the group, and comes back. If something fails in
-         * between, it is taken in again as any other.
+         * JRaft cannot promote a learner, so it is removed and added back as a voter. After a failure in between, it is
+         * added like any new replica.
          */
-        private Step beginToVote(PeerId member) {
-            return new ShardStep.Both(ask(ReplicaProtocol.REMOVE, member), ask(ReplicaProtocol.ADD, member));
+        private Step promote(PeerId member) {
+            return new ShardStep.Sequence(ask(ReplicaProtocol.REMOVE, member), ask(ReplicaProtocol.ADD, member));
         }
 
-        /** Has the shard give up a replica; null if it may be needed, or the others that are there are no majority. */
+        /** Removes a replica; null if it may still be needed, or the remaining available voters would be no quorum. */
         private @Nullable Step remove(PeerId member) {
             List<PeerId> others =
                     leader.members().stream().filter(one -> !one.equals(member)).toList();
-            boolean areEnough = others.stream().filter(this::isThere).count() > others.size() / 2;
-            return leader.members().contains(member) && !areEnough || mayHaveToMake(member)
+            boolean areEnough = others.stream().filter(this::isAvailable).count() > others.size() / 2;
+            return leader.members().contains(member) && !areEnough || isNeededByChild(member)
                     ? null
                     : ask(ReplicaProtocol.REMOVE, member);
         }
 
         /**
-         * Whether a new shard may still lack a replica that this one's node is to make of its data. Without the group
-         * it would never hear of it.
+         * Whether this replica's node may still have to create a child shard's replica from it. Outside the group it
+         * would never learn of the split.
          */
-        private boolean mayHaveToMake(PeerId member) {
+        private boolean isNeededByChild(PeerId member) {
             return map.parts().stream().filter(made -> made.parent() == number).anyMatch(made -> {
                 List<PeerId> group = groups.all(made.number());
                 return (group.isEmpty() ? made.all() : group).contains(member)
-                        && (!groups.answers(member.getEndpoint()) || groups.mayBeMade(member, made));
+                        && (!groups.responds(member.getEndpoint()) || groups.canBeCreatedFromParent(member, made));
             });
         }
 
-        /** Has the first node lead that is to have a replica; if the leader is to have none, the first that can. */
-        private @Nullable Step lead() {
+        /**
+         * Transfers leadership to the preferred node or, if the leader is to lose its replica, to the first eligible
+         * one.
+         */
+        private @Nullable Step transferLeadership() {
             boolean mayStay = wanted.voters().contains(node(leader.name()));
-            // Who cannot stay has to wait for the next one, however much is written.
-            long behind = mayStay ? MOST_BEHIND : 100 * MOST_BEHIND;
+            // A leader that must go accepts a larger lag, so that heavy writes cannot block the transfer.
+            long behind = mayStay ? MAX_LAG_ENTRIES : 100 * MAX_LAG_ENTRIES;
             for (String node : mayStay ? wanted.voters().subList(0, 1) : wanted.voters()) {
-                for (PeerId member : groups.group(number)) {
+                for (PeerId member : groups.voters(number)) {
                     Optional<ShardState> replica = groups.replica(member.getEndpoint(), number);
                     if (node(member).equals(node)
                             && !member.equals(leader.name())
-                            && isThere(member)
+                            && isAvailable(member)
                             && replica.isPresent()
                             && replica.get().applied() > leader.applied() - behind) {
                         return ask(ReplicaProtocol.LEAD, member);

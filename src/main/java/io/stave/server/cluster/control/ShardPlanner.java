@@ -1,8 +1,8 @@
 package io.stave.server.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.stave.server.cluster.control.Symptom.Kind;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.control.ShardCondition.Kind;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardMap.Part;
@@ -15,64 +15,64 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Divides shards: until there are as many as somebody wants, and those that have too much. All replicas are brought to
- * their places first, by the {@link ReplicaPlanner}.
+ * Splits shards: first until the requested number is reached, then those that are too large or too busy. The latter
+ * wait until {@link ReplicaPlanner} has placed all replicas.
  */
 final class ShardPlanner implements Planner {
 
     /**
-     * So often it is looked whether a new shard has begun. Elections take less: one that still has no leader has lost
-     * too many nodes, and holds up the others no more.
+     * How long to wait for a shard to elect a leader. Elections take less, so a shard that still has none has lost too
+     * many nodes, and no longer blocks the others.
      */
-    static final int LOOKS_AT_ELECTION = 20;
+    static final int ELECTION_TICKS = 20;
 
-    /** A shard with more data is divided. */
-    static final long MOST_BYTES = 32L << 30;
+    /** A larger shard is split. */
+    static final long MAX_SHARD_BYTES = 32L << 30;
 
-    /** So is one that is busy for so long, if that can give other nodes something to do. */
-    static final int BUSY_LOOKS = 60;
+    /** A shard that is busy for this long is split, provided that there are fewer shards than voters. */
+    static final int BUSY_TICKS = 60;
 
     private final ReplicaPlanner replicas = new ReplicaPlanner();
 
     @Override
     public @Nullable Step next(ClusterState state) {
-        if (!state.map().isDivided()) {
+        if (!state.map().isSharded()) {
             return null;
         }
-        Step begun = goOn(state);
-        Step wanted = begun == null ? begin(state) : begun;
+        Step begun = continueSplit(state);
+        Step wanted = begun == null ? beginSplit(state) : begun;
         Step placed = wanted == null ? replicas.next(state) : wanted;
-        Step next = placed == null ? relieve(state) : placed;
+        Step next = placed == null ? splitOverloaded(state) : placed;
         return next instanceof ShardStep.Wait ? null : next;
     }
 
-    /** Goes on with a division that was begun. */
-    private static @Nullable Step goOn(ClusterState state) {
+    /** Continues a split in progress. */
+    private static @Nullable Step continueSplit(ClusterState state) {
         ShardMap map = state.map();
         ShardView groups = state.groups();
-        boolean inherits = state.forms() >= Forms.INHERITANCE;
+        boolean inherits = state.forms() >= FeatureVersions.INHERITANCE;
         for (Part part : map.parts()) {
-            if (part.into() != 0 && !groups.group(part.number()).isEmpty()) {
+            if (part.into() != 0 && !groups.voters(part.number()).isEmpty()) {
                 Slots given = new Slots(part.at(), part.slots().to());
-                List<PeerId> voters = groups.group(part.number());
+                List<PeerId> voters = groups.voters(part.number());
                 List<PeerId> learners = groups.learners(part.number());
-                // From then on the new one has them, as soon as enough replicas are made.
-                return new ShardStep.Both(
-                        new ShardStep.Give(part.number(), part.into(), given, voters, learners, inherits),
-                        new ShardStep.Save(map.divided(part.number(), voters, learners), ""));
+                // From then on the new shard owns the slots, and serves them once enough replicas exist.
+                return new ShardStep.Sequence(
+                        new ShardStep.Split(part.number(), part.into(), given, voters, learners, inherits),
+                        new ShardStep.SaveMap(map.finishSplit(part.number(), voters, learners), ""));
             }
-            if (part.parent() != 0 && isMade(part, groups)) {
-                return new ShardStep.Both(
-                        new ShardStep.Forget(part.parent(), part.number()),
-                        new ShardStep.Save(map.with(part.number(), Part::grown), ""));
+            if (part.parent() != 0 && isCreated(part, groups)) {
+                return new ShardStep.Sequence(
+                        new ShardStep.ForgetChild(part.parent(), part.number()),
+                        new ShardStep.SaveMap(map.with(part.number(), Part::withoutParent), ""));
             }
-            int looks = state.looks(new Symptom(Kind.NOT_MADE, part.number()));
-            if (looks > 0 && looks % LOOKS_AT_ELECTION == 0) {
-                return new ShardStep.Give(
+            int looks = state.ticks(new ShardCondition(Kind.NOT_CREATED, part.number()));
+            if (looks > 0 && looks % ELECTION_TICKS == 0) {
+                return new ShardStep.Split(
                         part.parent(),
                         part.number(),
                         part.slots(),
-                        groups.group(part.parent()),
+                        groups.voters(part.parent()),
                         groups.learners(part.parent()),
                         inherits);
             }
@@ -80,8 +80,8 @@ final class ShardPlanner implements Planner {
         return null;
     }
 
-    /** Whether a new shard has all its replicas. One whose node is down will be made when that is back. */
-    private static boolean isMade(Part part, ShardView groups) {
+    /** Whether a new shard has all its replicas. A node that is down creates its replica when it returns. */
+    private static boolean isCreated(Part part, ShardView groups) {
         List<PeerId> group = groups.all(part.number());
         return !group.isEmpty()
                 && group.stream().allMatch(member -> groups.replica(member.getEndpoint(), part.number())
@@ -89,16 +89,16 @@ final class ShardPlanner implements Planner {
                         .isPresent());
     }
 
-    /** Begins a division if there are too few shards. */
-    private static @Nullable Step begin(ClusterState state) {
+    /** Starts a split if there are too few shards. */
+    private static @Nullable Step beginSplit(ClusterState state) {
         ShardMap map = state.map();
         Part home = Objects.requireNonNull(map.part(GroupContext.HOME));
         if (map.parts().stream().anyMatch(part -> part.into() != 0)) {
-            return null; // One after the other.
+            return null; // One split at a time.
         }
         if (home.slots().count() > 0) {
-            return new ShardStep.Save(
-                    map.dividing(home.number(), home.slots().from()),
+            return new ShardStep.SaveMap(
+                    map.beginSplit(home.number(), home.slots().from()),
                     "the data of the cluster moves to a shard of its own");
         }
         if (map.shards().size() >= map.wanted()) {
@@ -112,19 +112,19 @@ final class ShardPlanner implements Planner {
 
     private static Step halve(ShardMap map, Part part) {
         int at = part.slots().from() + part.slots().count() / 2;
-        return new ShardStep.Save(
-                map.dividing(part.number(), at),
-                "shard " + part.number() + " is divided, its slots from " + at + " on go to shard " + map.next());
+        return new ShardStep.SaveMap(
+                map.beginSplit(part.number(), at),
+                "shard " + part.number() + " is being split; its slots from " + at + " on move to shard " + map.next());
     }
 
-    /** Divides a shard that has too much to do, or too much data. */
-    private static @Nullable Step relieve(ClusterState state) {
+    /** Splits a shard that is too large or too busy. */
+    private static @Nullable Step splitOverloaded(ClusterState state) {
         ShardMap map = state.map();
         boolean few = map.shards().size() < state.voters().size();
         for (Part part : map.shards()) {
             ShardState leader = state.groups().leader(part.number());
-            boolean isLarge = leader != null && leader.bytes() > MOST_BYTES;
-            boolean isBusy = few && state.looks(new Symptom(Kind.BUSY, part.number())) >= BUSY_LOOKS;
+            boolean isLarge = leader != null && leader.bytes() > MAX_SHARD_BYTES;
+            boolean isBusy = few && state.ticks(new ShardCondition(Kind.BUSY, part.number())) >= BUSY_TICKS;
             if (part.slots().count() > 1 && (isLarge || isBusy)) {
                 return halve(map, part);
             }

@@ -10,9 +10,9 @@ import io.stave.server.cluster.route.ReplicaProtocol;
 import io.stave.server.cluster.route.ReplicaProtocol.ReplicaChange;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.wire.ControlRpc;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Offspring;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Slots;
@@ -22,21 +22,21 @@ import io.stave.server.service.Value;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** What can be done about shards and their replicas. */
+/** The steps that change shards and their replicas. */
 sealed interface ShardStep extends Step {
 
-    /** Nothing, until something is so that was begun, or may come by itself. */
+    /** Does nothing, while the planner waits for a change in progress or a condition that may clear by itself. */
     record Wait() implements ShardStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
             return CompletableFuture.completedFuture(null);
         }
     }
 
-    /** Notes which shards there are to be. */
-    record Save(ShardMap map, String message) implements ShardStep {
+    /** Stores the shard map, unless it has changed concurrently. */
+    record SaveMap(ShardMap map, String message) implements ShardStep {
         @Override
-        public CompletableFuture<Outcome> take(Cluster cluster) {
+        public CompletableFuture<Outcome> execute(ClusterOperations cluster) {
             Condition unchanged = map.version() == 0 ? Condition.ABSENT : Condition.version(map.version());
             Command put = new Command.Put(ShardMap.KEY, map.encode(), null, Value.NEVER, unchanged, false);
             return cluster.execute(GroupContext.HOME, Transaction.of(put));
@@ -44,17 +44,17 @@ sealed interface ShardStep extends Step {
     }
 
     /**
-     * Has a shard give slots to a new one, which its members then make of their data. Where the cluster has gone on
-     * without nodes that were lost, a shard may have forgotten it, though the map has not.
+     * Moves slots from a shard to a new one, whose replicas the members then create from their local data. It may be
+     * repeated after a recovery, in which the shard can lose a split that the map still records.
      *
-     * @param voters of the shard, who are to vote in the new one too
-     * @param learners likewise
-     * @param inherits as in {@link Command.Divide}
+     * @param voters the shard's voters, which become those of the new shard
+     * @param learners the shard's learners, which become those of the new shard
+     * @param inherits see {@link Command.Divide}
      */
-    record Give(int from, int into, Slots slots, List<PeerId> voters, List<PeerId> learners, boolean inherits)
+    record Split(int from, int into, Slots slots, List<PeerId> voters, List<PeerId> learners, boolean inherits)
             implements ShardStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
             List<String> names =
                     List.of(new Configuration(voters, learners).toString().split(","));
             return cluster.execute(from, Transaction.of(new Command.Divide(into, slots, names, inherits)))
@@ -67,27 +67,27 @@ sealed interface ShardStep extends Step {
         }
     }
 
-    /** Does one thing when another one is done. */
-    record Both(Step first, Step then) implements ShardStep {
+    /** Executes two steps in order. */
+    record Sequence(Step first, Step then) implements ShardStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
-            return first.take(cluster).thenCompose(done -> then.take(cluster));
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
+            return first.execute(cluster).thenCompose(done -> then.execute(cluster));
         }
     }
 
-    /** Lets a shard forget one that was made of its data. */
-    record Forget(int parent, int made) implements ShardStep {
+    /** Deletes a parent's record of a child shard whose replicas all exist. */
+    record ForgetChild(int parent, int made) implements ShardStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
-            return cluster.execute(parent, Transaction.of(new Command.Delete(Offspring.key(made))));
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
+            return cluster.execute(parent, Transaction.of(new Command.Delete(ChildShard.key(made))));
         }
     }
 
-    /** Has a node begin with an empty replica. */
-    record Host(Endpoint node, int shard) implements ShardStep {
+    /** Creates an empty replica on a node. */
+    record CreateReplica(Endpoint node, int shard) implements ShardStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
-            return new Ask(node, ReplicaProtocol.HOST, shard, cluster.newName(node)).take(cluster);
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
+            return new ReplicaRequest(node, ReplicaProtocol.HOST, shard, cluster.newPeerId(node)).execute(cluster);
         }
 
         @Override
@@ -97,39 +97,40 @@ sealed interface ShardStep extends Step {
     }
 
     /** Sends a node one of the requests of {@link ReplicaProtocol}. */
-    record Ask(Endpoint node, ControlRpc<ReplicaChange, ?> what, int shard, PeerId replica) implements ShardStep {
+    record ReplicaRequest(Endpoint node, ControlRpc<ReplicaChange, ?> what, int shard, PeerId replica)
+            implements ShardStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
             return cluster.ask(node, what, new ReplicaChange(shard, replica, false));
         }
 
         @Override
         public String message() {
             return what.equals(ReplicaProtocol.REMOVE)
-                    ? "the replica of shard " + shard + " on " + replica.getEndpoint() + " is given up"
+                    ? "the replica of shard " + shard + " on " + replica.getEndpoint() + " is being removed"
                     : "";
         }
     }
 
-    /** Has the leader of a shard send the data to a replica, which does not vote. */
-    record Feed(Endpoint leader, int shard, PeerId replica) implements ShardStep {
+    /** Asks a shard's leader to add a replica as a learner. */
+    record AddLearner(Endpoint leader, int shard, PeerId replica) implements ShardStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
             return cluster.ask(leader, ReplicaProtocol.ADD, new ReplicaChange(shard, replica, true));
         }
     }
 
-    /** Has a group go on with one member, which has the most; the others get its data, and do not vote yet. */
-    record GoOn(int shard, PeerId member, List<PeerId> others) implements ShardStep {
+    /** Makes a group's most up-to-date survivor its only voter, with the other survivors as learners. */
+    record ForceSingleVoter(int shard, PeerId member, List<PeerId> others) implements ShardStep {
         @Override
-        public CompletableFuture<?> take(Cluster cluster) {
+        public CompletableFuture<?> execute(ClusterOperations cluster) {
             return cluster.ask(
                     member.getEndpoint(), RecoveryProtocol.LEAD_ALONE, new LeadAlone(shard, NodeFile.names(others)));
         }
 
         @Override
         public String message() {
-            return GroupContext.title(shard) + " goes on with what " + member.getEndpoint() + " has";
+            return GroupContext.displayName(shard) + " is recovered from the data on " + member.getEndpoint();
         }
     }
 }

@@ -3,15 +3,15 @@ package io.stave.server.cluster.control;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A change of the cluster: {@link NodeStep} and {@link ShardStep} have all there are. Each leaves the cluster whole if
- * it is broken off, and does nothing if it was done.
+ * One change to the cluster, either a {@link NodeStep} or a {@link ShardStep}. Every step is idempotent and safe to
+ * interrupt.
  */
 sealed interface Step permits NodeStep, ShardStep {
 
-    /** Begins it, on a thread that may wait; completes when it is done, as far as this node can tell. */
-    CompletableFuture<?> take(Cluster cluster);
+    /** Starts the step, and may block. Completes when it is done, as far as this node can tell. */
+    CompletableFuture<?> execute(ClusterOperations cluster);
 
-    /** What people are told when it begins; empty if that is nothing to them. */
+    /** The message to log when the step starts; empty for none. */
     default String message() {
         return "";
     }

@@ -1,6 +1,6 @@
 /**
- * Decides who is in the cluster, who votes, and which nodes have which shards:
- * {@link io.stave.server.cluster.control.Controller} asks planners, and does what they want.
+ * The control plane: decides membership, voters and shard placement. {@link io.stave.server.cluster.control.Controller}
+ * runs the planners and executes their steps.
  */
 @NullMarked
 package io.stave.server.cluster.control;

@@ -5,10 +5,10 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.entity.Task;
 import io.stave.server.cluster.group.LogClock.Stamp;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
+import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import java.nio.ByteBuffer;
@@ -30,7 +30,7 @@ final class Appender {
         this.replica = replica;
         this.raft = raft;
         this.readIndex = readIndex;
-        this.expiries = new ExpirySync(context, change -> append(TransactionForm.encode(change), change));
+        this.expiries = new ExpirySync(context, change -> append(TransactionCodec.encode(change), change));
     }
 
     /**
@@ -39,7 +39,7 @@ final class Appender {
      * @param encoded the encoded transaction; its timestamp is set in place
      */
     CompletableFuture<Attempt<Outcome>> append(byte[] encoded, Transaction transaction) {
-        if (TransactionForm.hasExpired(encoded, context.node().clock().millis())) {
+        if (TransactionCodec.hasExpired(encoded, context.node().clock().millis())) {
             return CompletableFuture.completedFuture(Attempt.retry());
         }
         context.space().appending(encoded.length);
@@ -56,12 +56,15 @@ final class Appender {
         if (stamp == null) {
             return CompletableFuture.completedFuture(Attempt.retry());
         }
-        Times times = replica.state().times(stamp.after(0));
+        ExpiryTimeBase times = replica.state().times(stamp.after(0));
         Transaction timed = transaction.at(times);
         boolean hasExpiry = timed != transaction;
-        byte[] entry = hasExpiry ? TransactionForm.encode(timed) : encoded;
-        int counting = context.node().forms().has(Forms.REDIS_TRANSACTIONS) ? TransactionForm.COUNTS_VALUES_ONCE : 0;
-        TransactionForm.stamp(entry, stamp.ofEntry(), context.node().handOffs().notes() | counting);
+        byte[] entry = hasExpiry ? TransactionCodec.encode(timed) : encoded;
+        int counting = context.node().forms().has(FeatureVersions.REDIS_TRANSACTIONS)
+                ? TransactionCodec.COUNTS_VALUES_ONCE
+                : 0;
+        TransactionCodec.stamp(
+                entry, stamp.entryTime(), context.node().handOffs().entryFlags() | counting);
 
         CompletableFuture<Attempt<Outcome>> applied = propose(entry, transaction);
         if (hasExpiry) {
@@ -69,7 +72,7 @@ final class Appender {
         }
         return applied.whenComplete((result, failure) -> context.clock().end(stamp))
                 .thenApply(result -> result.map(outcome -> {
-                    if (hasExpiry && context.node().forms().has(Forms.LIFETIMES)) {
+                    if (hasExpiry && context.node().forms().has(FeatureVersions.LIFETIMES)) {
                         expiries.track(replica, transaction, outcome, times);
                     }
                     return replica.state().timeOfDay(outcome, transaction);
@@ -78,11 +81,11 @@ final class Appender {
 
     /**
      * JRaft sends the entry to the followers through {@link RaftRpc}, and every member syncs it in
-     * {@link RaftLog#appendEntries}. Once a majority has, {@link ReplicaMachine#onApply} completes the proposal.
+     * {@link RaftLog#appendEntries}. Once a majority has, {@link ReplicaStateMachine#onApply} completes the proposal.
      */
     private CompletableFuture<Attempt<Outcome>> propose(byte[] entry, Transaction transaction) {
         Proposal proposal = new Proposal(context.node().pace());
-        if (context.node().keys().isHeard()) {
+        if (context.node().keys().hasListener()) {
             // Registered first, so that the apply thread publishes all key events, in log order.
             var unused = proposal.result().thenAccept(result -> {
                 if (result instanceof Attempt.Done<Outcome> done) {
@@ -106,22 +109,22 @@ final class Appender {
         if (!(result instanceof Attempt.Done) || !context.clock().isLate(stamp)) {
             return CompletableFuture.completedFuture(result);
         }
-        return confirmLead(CONFIRM_ATTEMPTS).handle((reached, failure) -> {
-            if (failure != null || !raft.isLeader() || !context.clock().isUnderWay(stamp)) {
-                return Attempt.failed(Proposal.unknown("another node leads by now"));
+        return confirmLeadership(CONFIRM_ATTEMPTS).handle((reached, failure) -> {
+            if (failure != null || !raft.isLeader() || !context.clock().isInFlight(stamp)) {
+                return Attempt.failed(Proposal.unknown("leadership has moved to another node"));
             }
             return replica.slots().has(transaction)
                     ? result
-                    : Attempt.failed(Proposal.mayHaveExpired("another shard has these keys by now"));
+                    : Attempt.failed(Proposal.mayHaveExpired("the keys have moved to another shard"));
         });
     }
 
-    /** One round of heartbeats fails if followers pause for half a second, which does not end the lead. */
-    private CompletableFuture<Status> confirmLead(int attempts) {
+    /** Retries, because a heartbeat round fails if followers pause for half a second, which does not end leadership. */
+    private CompletableFuture<Status> confirmLeadership(int attempts) {
         return readIndex
                 .reached()
                 .exceptionallyCompose(failure -> attempts > 1 && raft.isLeader()
-                        ? confirmLead(attempts - 1)
+                        ? confirmLeadership(attempts - 1)
                         : CompletableFuture.failedFuture(failure));
     }
 }

@@ -12,44 +12,43 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 
 /**
- * The time of the cluster: the median of its members' clocks, so that one that is wrong, or jumps, lets no key expire
- * too early. Of an even number of clocks it is the earlier of the two in the middle: with two members, that of the one
- * that is behind. A clock that agrees with that is used as it is. Between two looks at the others time goes on by this
- * machine's monotonic clock.
+ * The cluster's wall clock: the median of its members' clocks, so that one wrong or jumping clock cannot expire keys
+ * early. With an even number of clocks it takes the earlier of the middle two. If the local clock agrees with the
+ * median, it is used as is. Between samples, time advances with the local monotonic clock.
  */
 public final class ClusterClock {
 
-    /** So often a majority may be missing; then those that are known have to do. */
-    private static final int PATIENCE = 10;
+    /** After this many updates without a quorum of clocks, the known ones are used. */
+    private static final int MAX_ROUNDS_WITHOUT_QUORUM = 10;
 
-    private static final long LONGEST_ROUND_TRIP_MILLIS = 500;
+    private static final long MAX_ROUND_TRIP_MILLIS = 500;
 
-    /** How exactly the clocks of others are known, at the worst. */
-    private static final long TOLERANCE_MILLIS = LONGEST_ROUND_TRIP_MILLIS / 2;
+    /** The worst-case error of a peer's clock sample. */
+    private static final long TOLERANCE_MILLIS = MAX_ROUND_TRIP_MILLIS / 2;
 
-    /** A clock that is wrong by more is in the log. */
-    private static final long MOST_WRONG_MILLIS = 1_000;
+    /** A larger skew is logged. */
+    private static final long SKEW_WARNING_MILLIS = 1_000;
 
     private static final Logger LOG = System.getLogger("io.stave");
 
     private final LongSupplier wall;
     private final LongSupplier nanos;
 
-    /** How far the clock of each member is ahead of this machine's monotonic one, in milliseconds. */
+    /** Each member's clock minus the local monotonic clock, in milliseconds. */
     private final Map<PeerId, Long> offsets = new ConcurrentHashMap<>();
 
     private volatile long offset;
     private volatile boolean known;
     private int missing;
 
-    /** The members whose clocks are wrong, for the thread that checks them. */
-    private final Set<PeerId> wrong = new HashSet<>();
+    /** The members already warned about. Confined to the checking thread. */
+    private final Set<PeerId> skewed = new HashSet<>();
 
     /**
-     * Creates it.
+     * Creates a clock.
      *
-     * @param wall the clock of this machine, in milliseconds since 1970
-     * @param nanos its monotonic one
+     * @param wall the local wall clock, in epoch milliseconds
+     * @param nanos the local monotonic clock
      */
     ClusterClock(LongSupplier wall, LongSupplier nanos) {
         this.wall = wall;
@@ -60,30 +59,30 @@ public final class ClusterClock {
         return nanos.getAsLong() / 1_000_000;
     }
 
-    /** Whether enough clocks are known to say what time it is. Until then this node's own has to do for reads. */
+    /** Whether enough clocks have been sampled. Until then, reads use the local clock. */
     public boolean isKnown() {
         return known;
     }
 
-    /** The time, in milliseconds since 1970. */
+    /** The cluster time in epoch milliseconds. */
     public long millis() {
         return known ? monotonic() + offset : wall.getAsLong();
     }
 
-    /** What this machine's clock says, which may be wrong. */
-    public long own() {
+    /** The local wall clock, which may be wrong. */
+    public long localMillis() {
         return wall.getAsLong();
     }
 
-    /** A member has just said what its clock says, in an answer that took so long. */
-    public void heard(PeerId member, long millis, long roundTripMillis) {
-        if (roundTripMillis <= LONGEST_ROUND_TRIP_MILLIS) {
+    /** Records a member's clock reading. Slow responses are ignored as too imprecise. */
+    public void recordSample(PeerId member, long millis, long roundTripMillis) {
+        if (roundTripMillis <= MAX_ROUND_TRIP_MILLIS) {
             offsets.put(member, millis + roundTripMillis / 2 - monotonic());
         }
     }
 
-    /** Sets the time by what is known of the members. Those that do not answer any more count as they did. */
-    public synchronized void decide(PeerId self, Collection<PeerId> members) {
+    /** Recomputes the median. Unreachable members count with their last sample. */
+    public synchronized void update(PeerId self, Collection<PeerId> members) {
         if (members.isEmpty()) {
             return;
         }
@@ -91,31 +90,32 @@ public final class ClusterClock {
         offsets.put(self, own);
         offsets.keySet().removeIf(member -> !member.equals(self) && !members.contains(member));
         List<Long> clocks = offsets.values().stream().sorted().toList();
-        if (clocks.size() >= members.size() / 2 + 1 || known || ++missing >= PATIENCE) {
+        if (clocks.size() >= members.size() / 2 + 1 || known || ++missing >= MAX_ROUNDS_WITHOUT_QUORUM) {
             long median = clocks.get((clocks.size() - 1) / 2);
             offset = Math.abs(own - median) <= TOLERANCE_MILLIS ? own : median;
             known = true;
         }
     }
 
-    /** By how many milliseconds the clock of a member is ahead; 0 if that is not known. */
+    /** How many milliseconds a member's clock is ahead of cluster time; 0 if unknown. */
     public long ahead(PeerId member) {
         Long clock = offsets.get(member);
         return clock == null || !known ? 0 : clock - offset;
     }
 
-    /** Says in the log whose clock is wrong, once. */
-    public void check(List<PeerId> members) {
-        wrong.retainAll(members);
+    /** Logs one warning for each member whose clock is skewed. */
+    public void warnAboutSkew(List<PeerId> members) {
+        skewed.retainAll(members);
         for (PeerId member : members) {
             long ahead = ahead(member);
-            if (Math.abs(ahead) <= MOST_WRONG_MILLIS) {
-                wrong.remove(member);
-            } else if (wrong.add(member)) {
+            if (Math.abs(ahead) <= SKEW_WARNING_MILLIS) {
+                skewed.remove(member);
+            } else if (skewed.add(member)) {
                 LOG.log(
                         Level.WARNING,
                         "the clock of " + member.getEndpoint() + " is " + Math.abs(ahead) + " ms "
-                                + (ahead > 0 ? "ahead of" : "behind") + " the cluster's time: set it, best by NTP");
+                                + (ahead > 0 ? "ahead of" : "behind")
+                                + " the cluster's time; correct it, preferably with NTP");
             }
         }
     }

@@ -1,9 +1,9 @@
 package io.stave.server.cluster.group;
 
-import io.stave.server.replica.Due;
 import io.stave.server.replica.Replica;
+import io.stave.server.replica.WallClockExpiry;
 import io.stave.server.service.Command;
-import io.stave.server.service.Times;
+import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import java.nio.ByteBuffer;
@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>Keys expire by log time ({@link LogClock}), which is monotonic and the same on all replicas. A TTL therefore
  *       does not depend on any wall clock.
  *   <li>Clients give and receive wall-clock times, by the median of the nodes' clocks ({@link ClusterClock}). The
- *       leader replicates the offset ({@link #updateOffset}). {@link Times} converts the expiries of a write before it
- *       is appended, and replicas add the offset to what they return.
- *   <li>An absolute expiry must move when the offset does. The leader records such keys ({@link #track}, {@link Due})
- *       and rewrites their expiries after a change ({@link #correctNextBatch}).
+ *       leader replicates the offset ({@link #updateOffset}). {@link ExpiryTimeBase} converts the expiries of a write
+ *       before it is appended, and replicas add the offset to what they return.
+ *   <li>An absolute expiry must move when the offset does. The leader records such keys ({@link #track},
+ *       {@link WallClockExpiry}) and rewrites their expiries after a change ({@link #correctNextBatch}).
  * </ol>
  */
 public final class ExpirySync {
@@ -59,23 +59,23 @@ public final class ExpirySync {
                 context.node().forms().mayHaveFirstRelease() && replica.state().behind() == 0;
         ClusterClock wall = context.node().clock();
         if (pinned && wall.isKnown()) {
-            context.clock().reach(wall.millis());
+            context.clock().advanceTo(wall.millis());
         }
         return pinned;
     }
 
     /** Replicates a new offset if this node leads and the stored one has drifted. Call once per second. */
-    public void updateOffset(Member member) {
+    public void updateOffset(RaftMember member) {
         Replica replica = member.replica();
         if (pinToWallClock(replica)
-                || !member.leads()
+                || !member.isLeader()
                 || !context.node().clock().isKnown()) {
             return;
         }
         long offset = context.node().clock().millis() - context.clock().millis();
         if (Math.abs(offset - replica.state().behind()) > TOLERANCE_MILLIS) {
             byte[] record = ByteBuffer.allocate(Long.BYTES).putLong(offset).array();
-            var unused = log.apply(Transaction.of(new Command.Put(Times.BEHIND, record)));
+            var unused = log.apply(Transaction.of(new Command.Put(ExpiryTimeBase.BEHIND, record)));
         }
     }
 
@@ -84,8 +84,8 @@ public final class ExpirySync {
      *
      * @param times the conversion that was used for the transaction
      */
-    void track(Replica replica, Transaction transaction, Outcome outcome, Times times) {
-        Transaction records = Due.remember(transaction, outcome, times);
+    void track(Replica replica, Transaction transaction, Outcome outcome, ExpiryTimeBase times) {
+        Transaction records = WallClockExpiry.remember(transaction, outcome, times);
         if (records == null) {
             return;
         }
@@ -100,19 +100,20 @@ public final class ExpirySync {
     }
 
     /** Continues the pass over absolute expiries that follows a change of the offset or leader. Reads the store. */
-    public void correctNextBatch(Member member) {
+    public void correctNextBatch(RaftMember member) {
         long offset = member.replica().state().behind();
-        if (!member.leads()) {
+        if (!member.isLeader()) {
             correctedOffset = null;
             return;
         }
         if (correctedOffset == null || correctedOffset != offset) {
             correctedOffset = offset;
-            cursor = Due.beginning();
+            cursor = WallClockExpiry.beginning();
         }
         byte[] after = cursor;
         if (after != null) {
-            Due.Corrections next = member.replica().correct(context.clock().millis(), after);
+            WallClockExpiry.Corrections next =
+                    member.replica().correct(context.clock().millis(), after);
             appendAll(next.changes());
             cursor = next.last();
         }

@@ -1,22 +1,22 @@
 package io.stave.server.cluster.group;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.stave.server.cluster.machine.Space;
+import io.stave.server.cluster.machine.DiskSpaceGuard;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * What a node has for one group of replicas from its start to its end, however often its {@link Member} is started.
+ * A node's state for one Raft group. It survives restarts of the group's {@link RaftMember}.
  *
- * @param number of the group: {@link #HOME}, or that of a shard
- * @param root the directory with this node's replica
- * @param self by what name the others in the group know this node
- * @param clock by which the group's keys expire
- * @param snapshots how many were taken to shorten the log
- * @param snapshotBytes received of snapshots
- * @param damage what the disk has returned damaged of the replica or its snapshot; empty if nothing
- * @param divided called when the group has given slots away, on the thread that applies the log
+ * @param number {@link #HOME}, or a shard number
+ * @param root the directory of this node's replica
+ * @param self this node's peer id in the group
+ * @param clock the log time, by which the group's keys expire
+ * @param snapshots the number of snapshots taken to compact the log
+ * @param snapshotBytes the snapshot bytes received
+ * @param damage describes corruption found in the replica or its snapshot; empty if none
+ * @param divided called on the apply thread when the group has given up slots in a split
  */
 public record GroupContext(
         int number,
@@ -24,15 +24,17 @@ public record GroupContext(
         PeerId self,
         NodeContext node,
         LogClock clock,
-        Leadership leadership,
-        Space space,
-        Comparison comparison,
+        LeaderTracker leadership,
+        DiskSpaceGuard space,
+        ReplicaDigestCheck comparison,
         AtomicLong snapshots,
         AtomicLong snapshotBytes,
         AtomicReference<String> damage,
         Runnable divided) {
 
-    /** The group of all nodes. It has all data, or if there are shards, what the nodes have to know in common. */
+    /**
+     * The home group, which all nodes belong to. It holds all data or, in a sharded cluster, the cluster's metadata.
+     */
     public static final int HOME = 1;
 
     public static GroupContext of(int number, Path root, PeerId self, NodeContext node, Runnable divided) {
@@ -42,9 +44,9 @@ public record GroupContext(
                 self,
                 node,
                 new LogClock(node.machine()::nanos),
-                new Leadership(self, number),
-                new Space(node.machine()),
-                new Comparison(),
+                new LeaderTracker(self, number),
+                new DiskSpaceGuard(node.machine()),
+                new ReplicaDigestCheck(),
                 new AtomicLong(),
                 new AtomicLong(),
                 new AtomicReference<>(""),
@@ -52,13 +54,13 @@ public record GroupContext(
     }
 
     /**
-     * A node that leads, as far as it knows, has just said what time it is in the log.
+     * Records the log time reported by a node that believes it is the leader.
      *
-     * @param millis 0 if its release does not say it
+     * @param millis 0 if its release does not report it
      */
-    public void heard(PeerId leader, long millis) {
+    public void onLeaderTime(PeerId leader, long millis) {
         if (millis != 0 && leader.equals(leadership.leader())) {
-            clock.heard(millis); // and not ahead of it, however long the answer took
+            clock.onLeaderTime(millis); // no latency correction, so never ahead of the leader
         }
     }
 
@@ -66,7 +68,7 @@ public record GroupContext(
         damage.set("its disk has returned damaged data: " + what);
     }
 
-    /** The name by which the engine knows the group. */
+    /** The group id in JRaft. */
     String name() {
         return name(number);
     }
@@ -75,8 +77,8 @@ public record GroupContext(
         return number == HOME ? "data" : "shard-" + number;
     }
 
-    /** What to call it in the log of the server. */
-    public static String title(int number) {
+    /** The group's name in log messages. */
+    public static String displayName(int number) {
         return number == HOME ? "the cluster" : "shard " + number;
     }
 }

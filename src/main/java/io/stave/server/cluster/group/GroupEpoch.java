@@ -7,9 +7,9 @@ import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
 import com.google.protobuf.Message;
-import io.stave.server.cluster.control.Recovery;
+import io.stave.server.cluster.control.QuorumRecovery;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Command.RaiseVersions;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -18,20 +18,22 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** What a node's part in a group does when the cluster goes on without nodes that were lost; see {@link Recovery}. */
+/**
+ * Moves one group member into a new epoch when the cluster recovers from a loss of quorum; see {@link QuorumRecovery}.
+ */
 public final class GroupEpoch {
 
-    /** The engine's terms of an epoch are higher than all of those before. */
+    /** The epoch forms the high bits of the Raft term, so its terms exceed those of all earlier epochs. */
     private static final int TERM_BITS = 32;
 
     private final GroupContext context;
     private final RaftLog entries;
     private final Replica replica;
-    private final ReplicaMachine machine;
+    private final ReplicaStateMachine machine;
     private final NodeImpl node;
     private final AtomicBoolean raising = new AtomicBoolean();
 
-    GroupEpoch(GroupContext context, RaftLog entries, Replica replica, ReplicaMachine machine, NodeImpl node) {
+    GroupEpoch(GroupContext context, RaftLog entries, Replica replica, ReplicaStateMachine machine, NodeImpl node) {
         this.context = context;
         this.entries = entries;
         this.replica = replica;
@@ -39,15 +41,12 @@ public final class GroupEpoch {
         this.node = node;
     }
 
-    /**
-     * Has the engine take nothing any more from leaders of an earlier epoch. When this returns, all that it has taken
-     * is in the log.
-     */
+    /** Fences off leaders of earlier epochs. On return, everything that JRaft has accepted is in the log. */
     public void begin() {
         begin(node, context);
     }
 
-    /** Likewise, when the engine has started. */
+    /** Fences off earlier epochs right after JRaft has started. */
     static void begin(NodeImpl node, GroupContext context) {
         long epoch = context.node().epoch().get();
         if (epoch > 0) {
@@ -55,38 +54,42 @@ public final class GroupEpoch {
         }
     }
 
-    /** Whether an entry is of a leader of an epoch, or of a later one. */
-    public static boolean isOf(long epoch, LogId entry) {
+    /** Whether an entry was written by a leader of this epoch or a later one. */
+    public static boolean isInOrAfter(long epoch, LogId entry) {
         return entry.getTerm() >> TERM_BITS >= epoch;
     }
 
-    /** Whether somebody leads who was elected in the present epoch. */
-    public boolean isLed() {
-        Leadership known = context.leadership();
+    /** Whether there is a leader that was elected in the current epoch. */
+    public boolean hasLeader() {
+        LeaderTracker known = context.leadership();
         return known.leader() != null
                 && known.term() >> TERM_BITS >= context.node().epoch().get();
     }
 
-    /** The last entry that this node has, whether it is applied or not. */
+    /** The last entry on this node, applied or not. */
     public LogId last() {
         LogId last = entries.lastId();
         return last.compareTo(machine.loaded()) > 0 ? last : machine.loaded();
     }
 
     /**
-     * Has this node go on with the group alone, whoever was in it. It leads a little later.
+     * Forces a configuration with this node as the only voter. It becomes leader shortly afterwards.
      *
-     * @param learners get its data, and do not vote
+     * @param learners the nodes to keep as learners
      */
-    public void leadAlone(List<PeerId> learners) {
+    public void forceSingleVoter(List<PeerId> learners) {
         Status status = node.resetPeers(new Configuration(List.of(context.self()), learners));
         if (!status.isOk()) {
-            throw new ServiceException(Reason.UNAVAILABLE, "this node cannot go on alone: " + status.getErrorMsg());
+            throw new ServiceException(
+                    Reason.UNAVAILABLE, "this node cannot become the only voter: " + status.getErrorMsg());
         }
     }
 
-    /** Whether nobody can have been given the versions that this node gives as the leader; if not, it sees to that. */
-    boolean hasNewVersions() {
+    /**
+     * Whether key versions have been raised for this epoch, so that none can be issued twice. If not, proposes the
+     * raise.
+     */
+    boolean ensureVersionsRaised() {
         long epoch = context.node().epoch().get();
         if (replica.state().epoch() >= epoch) {
             return true;
@@ -94,7 +97,7 @@ public final class GroupEpoch {
         if (raising.compareAndSet(false, true)) {
             Proposal raise = new Proposal(context.node().pace());
             var unused = raise.result().whenComplete((done, failure) -> raising.set(false));
-            byte[] entry = TransactionForm.encode(Transaction.of(new RaiseVersions(epoch)));
+            byte[] entry = TransactionCodec.encode(Transaction.of(new RaiseVersions(epoch)));
             node.apply(new Task(ByteBuffer.wrap(entry), raise));
         }
         return false;

@@ -10,42 +10,42 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.RequestVoteRequest;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosure;
 import com.alipay.sofa.jraft.rpc.RpcResponseClosureAdapter;
 import com.google.protobuf.Message;
-import io.stave.server.cluster.wire.EngineLog;
+import io.stave.server.cluster.wire.JRaftLogAccess;
 import java.util.Set;
 
 /**
- * What a group needs of how the Raft engine works inside, beyond what it promises. {@code JRaftInternalsTest} fails
- * where a new version of it works otherwise. {@link EngineLog} and the request processors beside it lean on that too.
+ * Collects the dependencies on JRaft's undocumented behavior. {@code JRaftInternalsTest} fails if a new JRaft version
+ * changes it. {@link JRaftLogAccess} and the request processors in its package rely on internals too.
  */
 final class JRaftInternals {
 
     /**
-     * What it says of entries that it has not taken. It has one code for that, and for a lead that was lost later, when
-     * others may have the entry.
+     * JRaft's messages for entries that it never appended. The error code is not enough: it is also used when
+     * leadership is lost later, and followers may have the entry.
      */
-    static final Set<String> NOT_TAKEN =
+    static final Set<String> NOT_APPENDED =
             Set.of("Is not leader.", "Is transferring leadership.", "Node is shutting down.");
 
     private JRaftInternals() {}
 
-    /** Whether an entry that has ended so is in no log. */
-    static boolean isNotTaken(Status status) {
-        return NOT_TAKEN.contains(String.valueOf(status.getErrorMsg()));
+    /** Whether this status guarantees that the entry is in no log. */
+    static boolean wasNotAppended(Status status) {
+        return NOT_APPENDED.contains(String.valueOf(status.getErrorMsg()));
     }
 
     /**
-     * Whether the engine reads an entry of the log only for its term, as a leader does for each heartbeat. If that
-     * fails, it keeps a lock for ever, and cannot even be stopped.
+     * Whether JRaft is reading an entry only for its term, as a leader does for each heartbeat. If that read throws,
+     * JRaft leaks a lock and cannot even be shut down.
      */
-    static boolean asksForTerm() {
+    static boolean isTermLookup() {
         return isCalledBy("getTermFromLogStorage", 4);
     }
 
     /**
-     * Whether the engine asks as a leader, to tell a follower the term of the entry before those that it sends. Only
-     * this caller keeps its lock on a failure, and it does nothing else with the term.
+     * Whether a leader is looking up {@code prevLogTerm} for a follower. Only this caller leaks its lock on failure,
+     * and it uses the term for nothing else.
      */
-    static boolean asksForFollower() {
+    static boolean isReplicatorLookup() {
         return isCalledBy("fillCommonFields", 6);
     }
 
@@ -55,25 +55,25 @@ final class JRaftInternals {
     }
 
     /**
-     * Has a node go on to a term, if that is higher than its own, and await or elect a leader again: by a request from
-     * a candidate without entries, for whom nobody votes, so that only its term counts.
+     * Raises a node's term, if {@code term} is higher, so that it waits for or elects a new leader. This fakes a vote
+     * request from a candidate with an empty log, which gets no vote, so only its term has an effect.
      *
-     * @return the answer to the candidate
+     * @return the vote response
      */
     static Message raiseTerm(NodeImpl node, GroupContext context, long term) {
-        return node.handleRequestVoteRequest(withoutEntries(context, context.self())
+        return node.handleRequestVoteRequest(emptyLogVoteRequest(context, context.self())
                 .setTerm(term)
                 .setPreVote(false)
                 .build());
     }
 
     /**
-     * Asks whether the engine of another member works. It has no request for that, but a pre-vote that nobody can grant
-     * changes nothing, and only a running one answers it.
+     * Checks that a peer's JRaft node is running. JRaft has no ping, but a pre-vote that cannot be granted changes
+     * nothing, and only a running node responds to it.
      */
     static void ping(NodeImpl node, GroupContext context, PeerId other, int millis, Closure done) {
         RequestVoteRequest request =
-                withoutEntries(context, other).setTerm(0).setPreVote(true).build();
+                emptyLogVoteRequest(context, other).setTerm(0).setPreVote(true).build();
         RpcResponseClosure<Message> answered = new RpcResponseClosureAdapter<>() {
             @Override
             public void run(Status status) {
@@ -86,7 +86,7 @@ final class JRaftInternals {
         var unused = node.getRpcService().invokeWithDone(other.getEndpoint(), request, answered, millis);
     }
 
-    private static RequestVoteRequest.Builder withoutEntries(GroupContext context, PeerId to) {
+    private static RequestVoteRequest.Builder emptyLogVoteRequest(GroupContext context, PeerId to) {
         return RequestVoteRequest.newBuilder()
                 .setGroupId(context.name())
                 .setServerId(context.self().toString())
@@ -96,8 +96,8 @@ final class JRaftInternals {
     }
 
     /**
-     * Writes the first log and snapshot of a group. The engine's own method for that does not wait for the thread that
-     * writes the log, which then never ends.
+     * Writes a group's initial log and snapshot. JRaft's own method does not join the log writer thread, which then
+     * never exits.
      */
     static boolean bootstrap(BootstrapOptions options) throws InterruptedException {
         NodeImpl node = new NodeImpl(options.getGroupId(), null);
@@ -105,22 +105,22 @@ final class JRaftInternals {
         node.shutdown();
         node.join();
         if (done) {
-            EngineLog.of(node).join();
+            JRaftLogAccess.of(node).join();
         }
         return done;
     }
 
-    /** Changes after how long without a leader a running node stands for election. */
+    /** Changes the election timeout of a running node, and its maximum random delay. */
     static void setElectionMillis(NodeImpl node, int timeout, int delay) {
         node.getOptions().getRaftOptions().setMaxElectionDelayMs(delay);
         node.resetElectionTimeoutMs(timeout);
     }
 
     /**
-     * Has another node lead. The engine reads the time for elections once when it begins with that, and takes writes
-     * again if nobody else has taken over by then.
+     * Transfers leadership. JRaft reads the election timeout once at the start, and accepts writes again if the
+     * transfer has not finished by then.
      */
-    static Status transferLead(NodeImpl node, PeerId to, int millis) {
+    static Status transferLeadership(NodeImpl node, PeerId to, int millis) {
         int normal = node.getOptions().getElectionTimeoutMs();
         node.getOptions().setElectionTimeoutMs(millis);
         Status status = node.transferLeadershipTo(to);

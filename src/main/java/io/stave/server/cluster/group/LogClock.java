@@ -1,31 +1,31 @@
 package io.stave.server.cluster.group;
 
-import io.stave.server.cluster.wire.Link;
+import io.stave.server.cluster.wire.PeerLink;
 import java.util.ArrayDeque;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time of a group's log in milliseconds, by which its keys expire. It only grows, at the speed of the leader's
- * monotonic clock, and what the machines take for the time of day does not matter: a key that is to live for 30 seconds
- * does so.
+ * A group's log time in milliseconds, by which its keys expire. It only moves forward, at the rate of the leader's
+ * monotonic clock and independently of any wall clock, so a key with a TTL of 30 seconds lives for 30 seconds.
  *
- * <p>A lifetime counts from the moment at which the write is acknowledged, which the leader does not know when it
- * appends the write. So entries are stamped {@link #SLACK_MILLIS} behind this time, and while a write waits for a
- * majority, the time stops when it has gone on by {@link #WAIT_MILLIS}. The rest is for the way of the answer.
+ * <p>A TTL counts from the acknowledgement, whose time the leader does not know when it appends the write. Entries are
+ * therefore stamped {@link #SLACK_MILLIS} behind log time, and the clock stops once a write has waited
+ * {@link #WAIT_MILLIS} for a quorum. The rest of the slack covers delivery of the response.
  *
- * <p>Other nodes estimate it from what they apply and what the leader says each second, to go on with it if they lead.
+ * <p>Followers estimate log time from the entries they apply and from the leader's report each second, and continue
+ * from there if elected.
  */
 public final class LogClock {
 
-    /** By so much keys may expire late; nearly all writes take less. */
-    static final long SLACK_MILLIS = Link.LEEWAY_MILLIS;
+    /** How late keys may expire. Nearly all writes take less. */
+    static final long SLACK_MILLIS = PeerLink.LEEWAY_MILLIS;
 
     static final long WAIT_MILLIS = SLACK_MILLIS / 2;
 
     private static final long UNKNOWN = Long.MIN_VALUE / 2;
 
-    /** A write that is not acknowledged yet, and the time at which it was appended. */
+    /** An unacknowledged write and the log time at which it was appended. */
     static final class Stamp {
         private final long time;
         private final long begun;
@@ -36,12 +36,12 @@ public final class LogClock {
             this.begun = begun;
         }
 
-        /** What the entry of the log says. */
-        public long ofEntry() {
+        /** The timestamp stored in the log entry. */
+        public long entryTime() {
             return time - SLACK_MILLIS;
         }
 
-        /** When something expires that is to live for so long. */
+        /** The expiry time for a TTL. */
         long after(long millis) {
             return time + millis;
         }
@@ -51,45 +51,45 @@ public final class LogClock {
 
     // Guarded by this.
 
-    /** By how much this time is ahead of the monotonic clock. */
+    /** Log time minus the monotonic clock. */
     private long offset;
 
     /**
-     * The same, as far as it is sure: the leader's time may have stopped since it was heard, for a write that another
-     * leader must not let expire early.
+     * A lower bound on the offset. The leader's clock may have stopped since its last report, for a write that the next
+     * leader must not expire early.
      */
-    private long sure;
+    private long safeOffset;
 
-    /** The same for the time of day, if the log has to {@link #reach} that and another node leads. */
-    private long timeOfDay = UNKNOWN;
+    /** The wall clock's offset, on a follower whose log must {@link #advanceTo} the wall clock. */
+    private long wallClockOffset = UNKNOWN;
 
-    /** Where a leader has had to go on to, though a write may wait. */
+    /** The time to which the leader was forced to advance, even if a write is waiting. */
     private long reached;
 
-    private boolean leads;
+    private boolean isLeader;
 
-    /** In the order in which they were appended; empty while another node leads. */
-    private final ArrayDeque<Stamp> underWay = new ArrayDeque<>();
+    /** In append order; empty on a follower. */
+    private final ArrayDeque<Stamp> inFlight = new ArrayDeque<>();
 
     /**
-     * Creates it.
+     * Creates a clock.
      *
-     * @param nanos the monotonic clock, as {@link System#nanoTime}
+     * @param nanos the monotonic clock, like {@link System#nanoTime}
      */
     LogClock(LongSupplier nanos) {
         this.nanos = nanos;
         this.offset = UNKNOWN;
-        this.sure = offset;
+        this.safeOffset = offset;
     }
 
     private long monotonic() {
         return nanos.getAsLong() / 1_000_000;
     }
 
-    /** The time now. */
+    /** The current log time. */
     public synchronized long millis() {
-        long now = monotonic() + Math.max(offset, timeOfDay);
-        Stamp oldest = underWay.peek();
+        long now = monotonic() + Math.max(offset, wallClockOffset);
+        Stamp oldest = inFlight.peek();
         if (oldest != null && now > oldest.time + WAIT_MILLIS) {
             long stopped = Math.min(now, Math.max(oldest.time + WAIT_MILLIS, reached));
             offset -= now - stopped;
@@ -98,95 +98,98 @@ public final class LogClock {
         return now;
     }
 
-    /** The time by which expiries are judged now. */
-    public long ofEntry() {
+    /** The time against which expiries are currently checked. */
+    public long entryTime() {
         return millis() - SLACK_MILLIS;
     }
 
-    /** The same for a read that asks nobody, and so must not go by an estimate that may be ahead of the leader. */
-    public synchronized long surelyReached() {
-        return leads ? ofEntry() : monotonic() + Math.max(sure, timeOfDay) - SLACK_MILLIS;
+    /** Like {@link #entryTime}, for local reads, which must not use an estimate that may be ahead of the leader. */
+    public synchronized long safeEntryTime() {
+        return isLeader ? entryTime() : monotonic() + Math.max(safeOffset, wallClockOffset) - SLACK_MILLIS;
     }
 
-    /** An entry with this time was applied: it cannot be earlier, and was not much later when that was acknowledged. */
+    /**
+     * Called for each applied entry. Log time is at least its stamp, and was not much later when it was acknowledged.
+     */
     synchronized void applied(long ofEntry) {
-        if (!leads) {
+        if (!isLeader) {
             long least = ofEntry + SLACK_MILLIS - monotonic();
             offset = Math.max(offset, least);
-            sure = Math.max(least, Math.min(sure, least + WAIT_MILLIS));
+            safeOffset = Math.max(least, Math.min(safeOffset, least + WAIT_MILLIS));
         }
     }
 
-    /** The leader has just said what time it is. */
-    synchronized void heard(long millis) {
-        if (!leads) {
+    /** Adopts the time that the leader has just reported. */
+    synchronized void onLeaderTime(long millis) {
+        if (!isLeader) {
             offset = millis - monotonic();
-            sure = offset;
-            timeOfDay = UNKNOWN;
+            safeOffset = offset;
+            wallClockOffset = UNKNOWN;
         }
     }
 
     /**
-     * Goes on to where entries have this time, unless it is later already. Only a leader keeps it: a node that reaches
-     * nobody has its own clock alone, which may be wrong.
+     * Advances the clock so that entries get at least this timestamp. Only a leader keeps the advance: an isolated node
+     * has nothing but its own wall clock, which may be wrong.
      */
-    synchronized void reach(long ofEntry) {
+    synchronized void advanceTo(long ofEntry) {
         long least = ofEntry + SLACK_MILLIS - monotonic();
-        if (leads) {
+        if (isLeader) {
             offset = Math.max(offset, least);
             reached = Math.max(reached, ofEntry + SLACK_MILLIS);
         } else {
-            timeOfDay = least;
+            wallClockOffset = least;
         }
     }
 
     /**
-     * This node leads from now on, and has applied all entries up to one with this time. Its own are later by two
-     * milliseconds at least: a write that a node took alone comes between, if it knew nothing later.
+     * Called when this node becomes leader, with the timestamp of the last applied entry. Its own entries are at least
+     * 2 ms later, which leaves room for a hand-off from a node that knew of nothing later.
      */
-    synchronized void lead(long ofEntry) {
-        offset = Math.max(sure, ofEntry + 2 + SLACK_MILLIS - monotonic());
-        timeOfDay = UNKNOWN;
-        leads = true;
+    synchronized void becomeLeader(long ofEntry) {
+        offset = Math.max(safeOffset, ofEntry + 2 + SLACK_MILLIS - monotonic());
+        wallClockOffset = UNKNOWN;
+        isLeader = true;
     }
 
-    /** It does not any more. */
-    synchronized void follow() {
-        leads = false;
+    synchronized void becomeFollower() {
+        isLeader = false;
         reached = 0;
-        sure = offset;
-        underWay.clear();
+        safeOffset = offset;
+        inFlight.clear();
     }
 
-    /** Begins a write; returns null if this node does not lead, or has not applied yet what is before it. */
+    /**
+     * Starts a write. Returns null if this node is not the leader, or has not yet applied the earlier terms' entries.
+     */
     synchronized @Nullable Stamp begin() {
-        if (!leads) {
+        if (!isLeader) {
             return null;
         }
         Stamp stamp = new Stamp(millis(), monotonic());
-        underWay.add(stamp);
+        inFlight.add(stamp);
         return stamp;
     }
 
     /**
-     * Whether a write has taken so long that another node may lead by now, where it has expired before it is
-     * acknowledged here.
+     * Whether a write has taken so long that its key may have expired under a new leader before it is acknowledged
+     * here.
      */
     boolean isLate(Stamp stamp) {
         return monotonic() - stamp.begun > WAIT_MILLIS;
     }
 
-    /** Whether this node has led all the time since a write began. */
-    synchronized boolean isUnderWay(Stamp stamp) {
-        return underWay.contains(stamp);
+    /** Whether this node has been the leader ever since the write started. */
+    synchronized boolean isInFlight(Stamp stamp) {
+        return inFlight.contains(stamp);
     }
 
-    /** The write is acknowledged, or never will be. */
+    /** Called when a write has been acknowledged or has failed. */
     synchronized void end(Stamp stamp) {
-        long unusedTime = millis(); // It has stopped for this write, also if nobody has looked meanwhile.
+        long unusedTime = millis(); // account for the stop, even if the clock was not read meanwhile
         stamp.ended = true;
-        while (!underWay.isEmpty() && underWay.element().ended) {
-            Stamp unused = underWay.remove();
+        while (!inFlight.isEmpty() && inFlight.element().ended) {
+            Stamp unused = inFlight.remove();
         }
     }
 }

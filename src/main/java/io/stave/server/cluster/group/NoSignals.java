@@ -3,13 +3,13 @@ package io.stave.server.cluster.group;
 import com.alipay.sofa.jraft.util.JRaftSignalHandler;
 
 /**
- * Keeps the Raft engine from taking the signal USR2, by which the JVM stops threads for its flight recorder. The engine
- * does without the signal if one of its handlers cannot be made, and finds this one by its name in
+ * Keeps JRaft from installing a handler for SIGUSR2, which the JVM uses to suspend threads for the flight recorder.
+ * JRaft leaves the signal alone if any of its handlers fails to load, and finds this one through
  * {@code META-INF/services}.
  */
 public final class NoSignals implements JRaftSignalHandler {
 
-    /** For the engine. */
+    /** Called by JRaft; always throws. */
     public NoSignals() {
         throw new UnsupportedOperationException("the JVM needs the signal itself");
     }

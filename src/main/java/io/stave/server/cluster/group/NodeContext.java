@@ -1,12 +1,12 @@
 package io.stave.server.cluster.group;
 
-import io.stave.server.cluster.control.Recovery;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.control.QuorumRecovery;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.node.HandOffStore;
-import io.stave.server.cluster.wire.TransferPace;
-import io.stave.server.replica.KeyWatch;
-import io.stave.server.replica.Scans;
-import io.stave.server.replica.procedures.Procedures;
+import io.stave.server.cluster.wire.TransferThrottle;
+import io.stave.server.replica.KeyEventSource;
+import io.stave.server.replica.ScanExecutor;
+import io.stave.server.replica.procedures.ProcedureRunner;
 import io.stave.server.service.Namespace;
 import java.nio.file.Path;
 import java.util.Map;
@@ -14,54 +14,54 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What all groups of replicas on a node share.
+ * The state shared by all Raft groups on a node.
  *
- * @param workers for what may wait for a disk
- * @param scans the same for what may read all keys
- * @param pace how fast data goes to new replicas
- * @param handOffs what entries of the log have to note
- * @param quotas how many bytes of keys and values a namespace may have, where that is limited
- * @param region where the node is; empty if nobody has said
- * @param epoch how often the cluster has gone on without nodes that were lost, see {@link Recovery}
- * @param forms what all nodes can read
+ * @param workers runs tasks that may block on disk I/O
+ * @param scans runs tasks that may read all keys
+ * @param pace throttles snapshot transfers to new replicas
+ * @param handOffs decides what log entries must record for hand-offs
+ * @param quotas the maximum bytes of keys and values, for each namespace that has a limit
+ * @param region the node's region; empty if not set
+ * @param epoch the current recovery epoch, see {@link QuorumRecovery}
+ * @param forms the feature version that all nodes support
  * @param procedures runs scripts
- * @param keys tells what is done to keys
+ * @param keys publishes key events
  */
 public record NodeContext(
         Executor workers,
         Executor scans,
-        Machine machine,
+        NodeHost machine,
         ClusterClock clock,
-        LogStore log,
-        TransferPace pace,
-        HandOffWatch handOffs,
+        RaftLogStore log,
+        TransferThrottle pace,
+        HandOffTracker handOffs,
         Map<Namespace, Long> quotas,
         String region,
         AtomicLong epoch,
-        Forms forms,
-        Procedures procedures,
-        KeyWatch keys) {
+        FeatureVersions forms,
+        ProcedureRunner procedures,
+        KeyEventSource keys) {
 
-    /** Where writes are that this node keeps for the cluster. */
+    /** The directory of the hand-off store. */
     public static Path handOffs(Path root) {
         return root.resolve("handoff");
     }
 
     public static NodeContext of(
-            Path root, Executor workers, Machine machine, Map<Namespace, Long> quotas, String region) {
+            Path root, Executor workers, NodeHost machine, Map<Namespace, Long> quotas, String region) {
         return new NodeContext(
                 workers,
-                new Scans(workers),
+                new ScanExecutor(workers),
                 machine,
                 new ClusterClock(machine::millis, System::nanoTime),
-                new LogStore(root, machine),
-                new TransferPace(System::nanoTime),
-                new HandOffWatch(machine::nanos, new HandOffStore(handOffs(root))),
+                new RaftLogStore(root, machine),
+                new TransferThrottle(System::nanoTime),
+                new HandOffTracker(machine::nanos, new HandOffStore(handOffs(root))),
                 quotas,
                 region,
                 new AtomicLong(),
-                new Forms(),
-                new Procedures(),
-                new KeyWatch());
+                new FeatureVersions(),
+                new ProcedureRunner(),
+                new KeyEventSource());
     }
 }

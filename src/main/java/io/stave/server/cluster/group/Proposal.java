@@ -3,7 +3,7 @@ package io.stave.server.cluster.group;
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.error.RaftError;
-import io.stave.server.cluster.wire.TransferPace;
+import io.stave.server.cluster.wire.TransferThrottle;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -14,11 +14,11 @@ import java.util.concurrent.CompletableFuture;
 public final class Proposal implements Closure {
 
     private final CompletableFuture<Attempt<Outcome>> result = new CompletableFuture<>();
-    private final TransferPace pace;
+    private final TransferThrottle pace;
     private final long begun = System.nanoTime();
 
     /** Creates a proposal that reports its latency to {@code pace}. */
-    public Proposal(TransferPace pace) {
+    public Proposal(TransferThrottle pace) {
         this.pace = pace;
     }
 
@@ -26,16 +26,16 @@ public final class Proposal implements Closure {
         return result;
     }
 
-    /** Called by {@link ReplicaMachine} once the entry is committed and applied. */
+    /** Called by {@link ReplicaStateMachine} once the entry is committed and applied. */
     void applied(Attempt<Outcome> applied) {
-        pace.answered(System.nanoTime() - begun);
+        pace.recordWriteLatency(System.nanoTime() - begun);
         result.complete(applied);
     }
 
     /** Called by JRaft in every other case. The entry may be in the log, unless the status rules that out. */
     @Override
     public void run(Status status) {
-        if (JRaftInternals.isNotTaken(status)) {
+        if (JRaftInternals.wasNotAppended(status)) {
             result.complete(Attempt.retry());
         } else if (status.getRaftError() == RaftError.EBUSY) {
             result.complete(Attempt.failed(busy()));
@@ -47,14 +47,14 @@ public final class Proposal implements Closure {
     /** The error for a write that was rejected because too many are pending. */
     public static ServiceException busy() {
         return new ServiceException(
-                Reason.BUSY, "more writes arrive than the cluster takes; nothing was written, try again soon");
+                Reason.BUSY, "the cluster has too many pending writes; nothing was written, try again soon");
     }
 
     /** The error for a write that may or may not have been applied. */
     public static ServiceException unknown(String why) {
         return new ServiceException(
                 Reason.OUTCOME_UNKNOWN,
-                "the leader was lost during this write, which may have taken effect or not: " + why);
+                "the leader was lost during this write, which may or may not have taken effect: " + why);
     }
 
     /** For a write that was applied, but whose TTL cannot be guaranteed from now on: a lock must not be relied on. */

@@ -20,7 +20,7 @@ import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StoreClosedException;
 import io.stave.WriteOptions;
-import io.stave.server.cluster.machine.Progress;
+import io.stave.server.cluster.machine.StallTimer;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
@@ -36,39 +36,40 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of a Raft group in a store, which several groups may share. Each key begins with the number of the group (4):
+ * The Raft log of one group, kept in a store that several groups may share. Each key starts with the group number (4
+ * bytes), followed by:
  *
  * <pre>
- * index (8)   an entry, as the engine encodes it
+ * index (8)   an entry, in JRaft's encoding
  * 'b'         the bounds: first index, last index (8 each)
- * 'c'         the indices (8 each) of the entries that change the members, so that a start need not read the whole log
+ * 'c'         the indices (8 each) of configuration entries, so that startup need not scan the log
  * </pre>
  *
- * <p>The bounds say which entries exist, and change in the same batch as what they are about. What lies outside of them
- * is garbage: it is deleted afterwards, or by the next start.
+ * <p>The bounds define which entries exist, and are updated in the same batch as the entries. Anything outside them is
+ * garbage, which is deleted afterwards or at the next start.
  */
 public final class RaftLog implements LogStorage {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** So many bytes go into a batch at most, beside one entry. */
+    /** The maximum size of a batch, unless a single entry is larger. */
     private static final long BATCH_BYTES = 32L << 20;
 
-    private static final int DELETED_TOGETHER = 10_000;
+    private static final int DELETE_BATCH_KEYS = 10_000;
 
     /**
-     * What a leader tells followers of an unreadable entry whose term is not known. No entry has this term, so they
-     * refuse unless they have cut that entry, and the leader goes back by one. It would take 0 for a log that was cut,
-     * and throw.
+     * The term that a leader reports for an unreadable entry whose term is unknown. No entry has this term, so
+     * followers reject the append unless they have compacted that entry, and the leader steps back by one. JRaft would
+     * read 0 as a compacted log, and throw.
      */
     private static final long UNKNOWN_TERM = -1;
 
-    private static final WriteOptions UNFORCED = WriteOptions.defaults().durability(Durability.OS);
+    private static final WriteOptions NO_SYNC = WriteOptions.defaults().durability(Durability.OS);
 
     private final Stave store;
     private final int group;
     private final @Nullable Path directory;
-    private final Progress appending = new Progress();
+    private final StallTimer appending = new StallTimer();
     private @Nullable LogEntryEncoder encoder;
     private @Nullable LogEntryDecoder decoder;
 
@@ -76,37 +77,37 @@ public final class RaftLog implements LogStorage {
     private volatile long last;
     private final AtomicLong appended = new AtomicLong();
     private volatile String failure = "";
-    private volatile boolean contradicted;
+    private volatile boolean diverged;
     private volatile LongSupplier applied = () -> 0;
     private volatile Consumer<String> damaged = what -> {};
 
-    /** The last entry that a snapshot has taken the place of, if there is none behind it. */
+    /** The last entry before a snapshot replaced the whole log. */
     private volatile LogId cut = new LogId();
 
-    /** From which index on the entries that were appended since the start have which term. */
+    /** The terms of the entries appended since startup, keyed by each term's first index. */
     private final ConcurrentNavigableMap<Long, Long> terms = new ConcurrentSkipListMap<>();
 
     // Guarded by this.
     private @Nullable ReadOnlyStave closedStore;
     private boolean isShutDown;
 
-    /** The indices of the entries that change the members. */
+    /** The indices of the configuration entries. */
     private final TreeSet<Long> changes = new TreeSet<>();
 
     /**
      * Creates the log.
      *
-     * @param store whose writes are forced; it is not closed with the log
+     * @param store must sync its writes by default; it is not closed with the log
      */
     public RaftLog(Stave store, int group) {
         this(store, group, null);
     }
 
     /**
-     * Creates one whose entries can still be read when the store is closed, as it is when another group has found it
-     * stopped. If the engine cannot learn the term of an entry, it keeps a lock for ever, and the node hangs.
+     * Creates a log that stays readable after the store is closed, which happens when another group finds that it has
+     * failed. If JRaft cannot read an entry's term, it leaks a lock and the node hangs.
      *
-     * @param directory of the store
+     * @param directory the store's directory
      */
     RaftLog(Stave store, int group, @Nullable Path directory) {
         this.store = store;
@@ -147,18 +148,18 @@ public final class RaftLog implements LogStorage {
                 }
             }
             for (long index : changes) {
-                tell(options.getConfigurationManager(), index);
+                loadConfiguration(options.getConfigurationManager(), index);
             }
             delete(store.range(key(0), key(first)));
             delete(store.range(key(last + 1), key('b')));
             return true;
         } catch (StaveException | LogEntryCorruptedException e) {
-            LOG.log(Level.ERROR, "the log of the cluster cannot be opened: " + e.getMessage());
+            LOG.log(Level.ERROR, "cannot open the Raft log: " + e.getMessage());
             return false;
         }
     }
 
-    private void tell(ConfigurationManager members, long index) {
+    private void loadConfiguration(ConfigurationManager members, long index) {
         LogEntry entry = getEntry(index);
         if (entry == null) {
             throw new LogEntryCorruptedException("entry " + index + " is missing");
@@ -172,30 +173,30 @@ public final class RaftLog implements LogStorage {
         boolean unused = members.add(change);
     }
 
-    /** Deletes all that is there of the group, for another one that gets its number, or none. */
-    public void forget() {
+    /** Deletes everything stored for this group, so that its number can be reused. */
+    public void deleteAll() {
         delete(store.prefix(ByteBuffer.allocate(Integer.BYTES).putInt(group).array()));
     }
 
     @Override
     public synchronized void shutdown() {
-        isShutDown = true; // Whoever has opened the store closes it.
+        isShutDown = true; // The shared store is closed by its owner.
         if (closedStore != null) {
             closedStore.close();
         }
     }
 
-    /** How long the entries have been under way that are being appended, in milliseconds; 0 if there are none. */
+    /** How long the current append has been running, in milliseconds; 0 if there is none. */
     long appendingMillis() {
         return appending.millis();
     }
 
-    /** How many bytes of entries were appended since this was opened. */
+    /** The bytes appended since this log was opened. */
     long appended() {
         return appended.get();
     }
 
-    /** Why the store did not take entries; empty if it did. */
+    /** Why a write to the log failed; empty if none has. */
     String failure() {
         return failure;
     }
@@ -210,7 +211,7 @@ public final class RaftLog implements LogStorage {
         return last;
     }
 
-    /** The last entry; if a snapshot has taken its place, it may be an earlier one, or none. */
+    /** The id of the last entry. If a snapshot has replaced the log, this may be an earlier id or an empty one. */
     LogId lastId() {
         LogEntry entry = getEntry(last);
         return entry == null ? cut : entry.getId();
@@ -230,7 +231,7 @@ public final class RaftLog implements LogStorage {
                 damaged.accept(String.valueOf(e.getMessage()));
             }
             Map.Entry<Long, Long> term = terms.floorEntry(index);
-            if (!JRaftInternals.asksForTerm() || (term == null && !JRaftInternals.asksForFollower())) {
+            if (!JRaftInternals.isTermLookup() || (term == null && !JRaftInternals.isReplicatorLookup())) {
                 throw new LogEntryCorruptedException("entry " + index + " cannot be read: " + e.getMessage(), e);
             }
             LogEntry empty = new LogEntry(EntryType.ENTRY_TYPE_UNKNOWN);
@@ -239,13 +240,15 @@ public final class RaftLog implements LogStorage {
         }
     }
 
-    /** Says who hears of damaged entries: the store is shared, and its listener does not know whose they are. */
+    /**
+     * Sets the listener for corrupt entries. The shared store's own listener cannot tell which group they belong to.
+     */
     void onDamage(Consumer<String> listener) {
         damaged = listener;
     }
 
     private void noteTerm(long index, long term) {
-        terms.tailMap(index).clear(); // of entries that a leader has replaced
+        terms.tailMap(index).clear(); // entries that a leader has overwritten
         Map.Entry<Long, Long> before = terms.lastEntry();
         if (before == null || before.getValue() != term) {
             terms.put(index, term);
@@ -280,7 +283,7 @@ public final class RaftLog implements LogStorage {
         return appendEntries(List.of(entry)) == 1;
     }
 
-    /** Returns 0 if not all are durable; the engine then stops this node. */
+    /** Returns 0 unless all entries are durable, in which case JRaft stops this node. */
     @Override
     public int appendEntries(List<LogEntry> entries) {
         LogEntryEncoder known = encoder;
@@ -289,7 +292,7 @@ public final class RaftLog implements LogStorage {
         }
         long next = entries.get(0).getId().getIndex();
         if (next != last + 1) {
-            LOG.log(Level.ERROR, "entry " + next + " cannot follow entry " + last + " of the cluster's log");
+            LOG.log(Level.ERROR, "entry " + next + " cannot follow entry " + last + " of the Raft log");
             return 0;
         }
         appending.begin();
@@ -313,7 +316,7 @@ public final class RaftLog implements LogStorage {
             commit(batch, first, next - 1);
             return entries.size();
         } catch (StaveException | IllegalArgumentException e) {
-            failure = "the log of the cluster cannot be written: " + e.getMessage();
+            failure = "cannot write the Raft log: " + e.getMessage();
             return 0;
         } finally {
             appending.end();
@@ -326,7 +329,7 @@ public final class RaftLog implements LogStorage {
         batch.put(key('c'), indices.array());
     }
 
-    /** Has the store take a batch and force it, as is its default. After that the log has these bounds. */
+    /** Writes and syncs a batch together with the new bounds. */
     private void commit(Batch batch, long newFirst, long newLast) {
         batch.put(
                 key('b'),
@@ -339,7 +342,7 @@ public final class RaftLog implements LogStorage {
         last = newLast;
     }
 
-    /** Changes the bounds, and then deletes what is outside. */
+    /** Moves the bounds, then deletes the entries outside them. */
     private boolean cut(long newFirst, long newLast) {
         long oldFirst = first;
         long end = last + 1;
@@ -353,9 +356,9 @@ public final class RaftLog implements LogStorage {
             delete(Math.max(newLast + 1, oldFirst), end);
             return true;
         } catch (StoreClosedException e) {
-            return false; // The next start does it.
+            return false; // The next start cleans up.
         } catch (StaveException e) {
-            LOG.log(Level.ERROR, "the log of the cluster cannot be cut: " + e.getMessage());
+            LOG.log(Level.ERROR, "cannot truncate the Raft log: " + e.getMessage());
             return false;
         }
     }
@@ -363,36 +366,33 @@ public final class RaftLog implements LogStorage {
     private void delete(long from, long to) {
         for (long next = from; next < to; ) {
             Batch batch = new Batch();
-            for (long end = Math.min(to, next + DELETED_TOGETHER); next < end; next++) {
+            for (long end = Math.min(to, next + DELETE_BATCH_KEYS); next < end; next++) {
                 batch.delete(key(next));
             }
-            var unused = store.apply(batch, UNFORCED);
+            var unused = store.apply(batch, NO_SYNC);
         }
     }
 
-    /** Deletes what a crash has left. */
+    /** Deletes garbage left by a crash. */
     private void delete(Range garbage) {
         try (Range.Cursor<byte[]> keys = garbage.keys()) {
             while (keys.hasNext()) {
-                long unused = store.delete(keys.next(), UNFORCED);
+                long unused = store.delete(keys.next(), NO_SYNC);
             }
         }
     }
 
-    /**
-     * Says up to which entry the log is applied: a leader that wants others in their place was elected by nodes that
-     * have forgotten them.
-     */
-    void keep(LongSupplier upTo) {
+    /** Refuses to truncate applied entries. A leader that tries to was elected by nodes that have lost them. */
+    void protectApplied(LongSupplier upTo) {
         applied = upTo;
     }
 
-    /** Whether a leader wanted that. */
-    boolean isContradicted() {
-        return contradicted;
+    /** Whether a leader has tried to overwrite applied entries. */
+    boolean hasDiverged() {
+        return diverged;
     }
 
-    /** Also moves the end, where a snapshot reaches beyond it. */
+    /** Also advances the last index if the snapshot extends beyond it. */
     @Override
     public boolean truncatePrefix(long firstKept) {
         if (firstKept > last) {
@@ -404,9 +404,9 @@ public final class RaftLog implements LogStorage {
     @Override
     public boolean truncateSuffix(long lastKept) {
         if (lastKept < Math.min(last, applied.getAsLong())) {
-            failure = "the leader has other entries of the log than this node has applied, from " + (lastKept + 1)
-                    + " on";
-            contradicted = true;
+            failure =
+                    "the leader's log conflicts with entries that this node has applied, from index " + (lastKept + 1);
+            diverged = true;
             return false;
         }
         return lastKept >= last || cut(first, lastKept);

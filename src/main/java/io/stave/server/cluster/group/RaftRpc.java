@@ -15,7 +15,7 @@ import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.alipay.sofa.jraft.util.SPI;
 import com.google.protobuf.Message;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.PeerNetwork;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -27,18 +27,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the Raft engine send its messages through a {@link Network}. The engine finds this class by its name in
- * {@code META-INF/services}, and prefers it to its own transport, which is neither encrypted nor on the class path.
+ * Routes JRaft's messages through a {@link PeerNetwork}. JRaft finds this class through {@code META-INF/services} and
+ * prefers it to its default transport, which is neither encrypted nor on the class path.
  */
 @SPI(priority = 100)
 public final class RaftRpc implements RaftRpcFactory {
 
-    /** For the engine. */
+    /** Called by JRaft. */
     public RaftRpc() {}
 
     @Override
     public void registerProtobufSerializer(String name, Object... arguments) {
-        // Frame knows the messages that there are.
+        // RpcFrame has a fixed list of message types.
     }
 
     @Override
@@ -55,31 +55,31 @@ public final class RaftRpc implements RaftRpcFactory {
         throw new UnsupportedOperationException("a server needs the certificates of its node");
     }
 
-    /** What a node of the engine asks of others. It learns from the node's options through which network. */
+    /** The RPC client of one JRaft node. It gets the network from the node's options. */
     private static final class Client implements RpcClient {
 
-        private @Nullable MemberOptions options;
+        private @Nullable RaftNodeOptions options;
         private @Nullable Consumer<Endpoint> listener;
 
-        private MemberOptions options() {
+        private RaftNodeOptions options() {
             if (options == null) {
                 throw new IllegalStateException("the node has no network yet");
             }
             return options;
         }
 
-        private Network network() {
+        private PeerNetwork network() {
             return options().network();
         }
 
         @Override
         public void registerConnectEventListener(ReplicatorGroup group) {
-            listener = to -> options().at(to).forEach(member -> group.checkReplicator(member, true));
+            listener = to -> options().membersAt(to).forEach(member -> group.checkReplicator(member, true));
         }
 
         @Override
         public boolean init(RpcOptions given) {
-            options = (MemberOptions) given;
+            options = (RaftNodeOptions) given;
             if (listener != null) {
                 network().addListener(listener);
             }
@@ -105,7 +105,7 @@ public final class RaftRpc implements RaftRpcFactory {
 
         @Override
         public void closeConnection(Endpoint to) {
-            // Others use it too.
+            // The connection is shared.
         }
 
         @Override
@@ -116,7 +116,7 @@ public final class RaftRpc implements RaftRpcFactory {
                 Object unused = network()
                         .link(to)
                         .ready()
-                        .handle((up, broken) -> to) // Another node may reach it.
+                        .handle((up, broken) -> to) // A peer may be able to relay the call.
                         .get(millis, TimeUnit.MILLISECONDS);
                 network().call(to, (Message) request, millis, (answer, failure) -> {
                     if (answer != null) {
@@ -138,7 +138,7 @@ public final class RaftRpc implements RaftRpcFactory {
                 Endpoint to, Object request, @Nullable InvokeContext context, InvokeCallback callback, long millis) {
             if (request instanceof RequestVoteRequest && !network().isIntroduced(to)) {
                 callback.complete(
-                        null, new RemotingException("nobody knows yet what " + to + " remembers of this node"));
+                        null, new RemotingException("this node has not yet checked what " + to + " remembers of it"));
                 return;
             }
             if (request instanceof AppendEntriesRequest append && options().isAbandoned(append.getPeerId())) {
@@ -159,7 +159,7 @@ public final class RaftRpc implements RaftRpcFactory {
                         return;
                     }
                 } catch (RejectedExecutionException e) {
-                    // The node is being closed.
+                    // The node is shutting down.
                 }
                 callback.complete(answer, failure);
             });

@@ -8,20 +8,20 @@ import com.alipay.sofa.jraft.util.timer.Timer;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The timers of the Raft engine, which finds this class by its name in {@code META-INF/services}. Its own timer for
- * reads wakes up a thousand times a second, also on an idle node; what it measures is two seconds.
+ * Gives JRaft timers with a coarser tick; JRaft finds this class through {@code META-INF/services}. Its default
+ * ReadIndex timer wakes up 1,000 times per second, even on an idle node, to measure a two-second timeout.
  */
 @SPI(priority = 100)
 public final class RaftTimers extends DefaultRaftTimerFactory {
 
     private static final int TICK_MILLIS = 100;
-    private static final int WHEEL = 512;
+    private static final int WHEEL_SIZE = 512;
 
-    /** For the engine. */
+    /** Called by JRaft. */
     public RaftTimers() {}
 
     @Override
     public Timer createTimer(String name) {
-        return new HashedWheelTimer(new NamedThreadFactory(name, true), TICK_MILLIS, TimeUnit.MILLISECONDS, WHEEL);
+        return new HashedWheelTimer(new NamedThreadFactory(name, true), TICK_MILLIS, TimeUnit.MILLISECONDS, WHEEL_SIZE);
     }
 }

@@ -13,30 +13,33 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells when a node has all that was acknowledged before somebody asked, wherever. For that the leader has to hear from
- * a majority that it still leads: one question at a time does for all who came before it.
+ * Batches Raft ReadIndex requests for linearizable reads. Each request makes the leader confirm its leadership with a
+ * quorum. Only one is in flight at a time, and it serves all callers that arrived before it was sent.
  */
 final class ReadIndex {
 
-    private static final int PATIENCE_MILLIS = 2_000;
-    private static final byte[] NOTHING = {};
+    private static final int TIMEOUT_MILLIS = 2_000;
+    private static final byte[] NO_CONTEXT = {};
 
     private final Node node;
 
-    /** Those for whom one question does. */
+    /** The callers served by one request. */
     private static final class Round {
         private final List<CompletableFuture<Status>> waiting = new ArrayList<>();
         private boolean ended;
     }
 
-    // Guarded by this: who came after the question under way, which there is if this is not null.
+    // Guarded by this: the callers that arrived after the request in flight; null if none is in flight.
     private @Nullable Round next;
 
     ReadIndex(Node node) {
         this.node = node;
     }
 
-    /** Completes when the node has it, for whoever came first first; fails if that cannot be known. */
+    /**
+     * Completes when this node has applied every write acknowledged before the call, and fails if that cannot be
+     * confirmed. Callers complete in arrival order.
+     */
     CompletableFuture<Status> reached() {
         CompletableFuture<Status> own = new CompletableFuture<>();
         Round round;
@@ -49,13 +52,13 @@ final class ReadIndex {
             round.waiting.add(own);
             next = new Round();
         }
-        ask(round);
+        send(round);
         return own;
     }
 
-    private void ask(Round round) {
+    private void send(Round round) {
         try {
-            node.readIndex(NOTHING, new ReadIndexClosure(PATIENCE_MILLIS) {
+            node.readIndex(NO_CONTEXT, new ReadIndexClosure(TIMEOUT_MILLIS) {
                 @Override
                 public void run(Status status, long index, byte @Nullable [] context) {
                     if (status.isOk()) {
@@ -65,7 +68,7 @@ final class ReadIndex {
                     }
                 }
             });
-        } catch (RuntimeException | OutOfMemoryError e) { // or nobody would ask any more
+        } catch (RuntimeException | OutOfMemoryError e) { // otherwise no further request would ever be sent
             fail(round, e);
         }
     }
@@ -75,8 +78,8 @@ final class ReadIndex {
     }
 
     /**
-     * Gives those who wait their answer, which is too old for those who came later. It is asked for these when the
-     * others have read, to keep the order. A question that could not be asked also times out, and ends only once.
+     * Completes a round. Its result is too old for later callers, whose request is sent only after this round's callers
+     * have read, to preserve order. A request that could not be sent also times out, so this may be called twice.
      */
     private void end(Round round, Consumer<CompletableFuture<Status>> answer) {
         synchronized (this) {
@@ -92,7 +95,7 @@ final class ReadIndex {
             next = following.waiting.isEmpty() ? null : new Round();
         }
         if (!following.waiting.isEmpty()) {
-            ask(following);
+            send(following);
         }
     }
 }

@@ -11,15 +11,15 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Copies of a replica's data, which share its files: segments and hints never change. A checkpoint is kept for this and
- * brought up to date, for a new one would read the whole store each time.
+ * Creates copies of a replica's data that share its immutable segment and hint files. It keeps one checkpoint and
+ * updates it incrementally, because a fresh one would read the whole store each time.
  */
 public final class ReplicaFiles {
 
     private static final String SOURCE = "snapshot-source";
 
-    /** What a store makes again by itself. */
-    private static final Set<String> LEFT_OUT = Set.of(StoreFiles.OLD_KEYDIR, "LOCK", "STATS");
+    /** Files that a store recreates by itself. */
+    private static final Set<String> EXCLUDED_FILES = Set.of(StoreFiles.OLD_KEYDIR, "LOCK", "STATS");
 
     private final Path root;
     private final Replica replica;
@@ -29,7 +29,7 @@ public final class ReplicaFiles {
         this.replica = replica;
     }
 
-    /** Makes a directory a store with all that is applied by now, or with more. */
+    /** Creates a store in {@code into} that contains at least everything applied so far. */
     public synchronized void copyTo(Path into) throws IOException {
         Path checkpoint = root.resolve(SOURCE);
         var unused = replica.checkpoint(checkpoint);
@@ -37,8 +37,8 @@ public final class ReplicaFiles {
     }
 
     /**
-     * The same, but the records of a segment are verified again unless it is vouched for: it may have been damaged
-     * since it came into the checkpoint.
+     * Also re-verifies every segment that is not vouched for, since it may have been corrupted after it entered the
+     * checkpoint.
      */
     synchronized void copyTo(Path into, Predicate<Path> isVouchedFor) throws IOException {
         Path checkpoint = root.resolve(SOURCE);
@@ -54,7 +54,7 @@ public final class ReplicaFiles {
         copyTo(into);
     }
 
-    /** Gives the files of a store that nobody writes second names in another directory. */
+    /** Hard-links the immutable files of an idle store into another directory, and copies the rest. */
     static void link(Path store, Path into) throws IOException {
         Path made = DurableFiles.createDirectories(into);
         try (DirectoryStream<Path> files = Files.newDirectoryStream(store)) {
@@ -63,7 +63,7 @@ public final class ReplicaFiles {
                 Path to = made.resolve(name);
                 if (name.endsWith(".seg") || name.endsWith(".hint")) {
                     Files.createLink(to, file);
-                } else if (!LEFT_OUT.contains(name)) {
+                } else if (!EXCLUDED_FILES.contains(name)) {
                     Files.copy(file, to);
                     DurableFiles.sync(to);
                 }

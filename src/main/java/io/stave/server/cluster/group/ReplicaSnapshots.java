@@ -16,7 +16,7 @@ import io.stave.engine.io.DurableFiles;
 import io.stave.server.cluster.machine.Directories;
 import io.stave.server.cluster.machine.FileDigest;
 import io.stave.server.cluster.wire.FileTransfer;
-import io.stave.server.cluster.wire.FileTransfer.Wanted;
+import io.stave.server.cluster.wire.FileTransfer.RemoteFile;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -36,8 +36,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a replica's snapshots lie: its own, and those that another node sends. What has come of such a one lies in a
- * directory {@code arriving_} and the index of its last entry, until this node has a snapshot as new as that.
+ * The snapshot storage of a replica, for both its own snapshots and those it receives. A partially received snapshot is
+ * kept in {@code arriving_<last index>} until this node has one at least as recent.
  */
 final class ReplicaSnapshots extends LocalSnapshotStorage {
 
@@ -45,7 +45,7 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
 
     private static final String ARRIVING = "arriving_";
 
-    /** A snapshot is opened for each transfer. One that takes so many may be damaged. */
+    /** A snapshot is opened once per transfer. This many attempts suggest that it is corrupt. */
     static final int SUSPECT_OPENINGS = 8;
 
     private final Path directory;
@@ -60,10 +60,10 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
     private int openings;
 
     /**
-     * Creates it.
+     * Creates the storage.
      *
-     * @param pace how fast data comes and goes
-     * @param damaged hears of a file of this node's snapshot that has changed
+     * @param pace throttles transfers
+     * @param damaged notified when a file of this node's snapshot no longer matches its digest
      */
     ReplicaSnapshots(
             Path directory, SnapshotThrottle pace, RaftOptions options, Executor workers, Consumer<String> damaged) {
@@ -81,11 +81,14 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
     @Override
     public boolean init(@Nullable Void unused) {
         boolean done = super.init(unused);
-        forgetArriving(getLastSnapshotIndex());
+        deletePartial(getLastSnapshotIndex());
         return done;
     }
 
-    /** Who gets a damaged file refuses it without a word, and the engine would send it for ever. */
+    /**
+     * Verifies a snapshot that is sent repeatedly: receivers silently reject a corrupt file, and JRaft would resend it
+     * forever.
+     */
     @Override
     public @Nullable SnapshotReader open() {
         SnapshotReader reader = super.open();
@@ -108,7 +111,7 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
                 Optional<FileDigest> digest = FileDigest.parse(((LocalFileMeta) last.getFileMeta(name)).getChecksum());
                 if (digest.isPresent()
                         && !digest.get().content().equals(FileDigest.of(file).content())) {
-                    LOG.log(Level.ERROR, file + " has changed on the disk, and other nodes cannot get it");
+                    LOG.log(Level.ERROR, file + " has changed on disk and cannot be sent to peers");
                     damaged.accept(file + " has changed");
                     return;
                 }
@@ -118,10 +121,10 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         }
     }
 
-    /** Begins a snapshot of this node's own data. */
+    /** Starts a snapshot of this node's own data. */
     @Override
     public SnapshotWriter create() {
-        forgetArriving(getLastSnapshotIndex());
+        deletePartial(getLastSnapshotIndex());
         return super.create();
     }
 
@@ -132,8 +135,8 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         return transfer;
     }
 
-    /** The directory for what comes of a snapshot, with all that has come of an earlier one. */
-    Path arriving(long index) throws IOException {
+    /** The download directory for a snapshot. It inherits the files of any earlier partial download. */
+    Path partialDirectory(long index) throws IOException {
         Path wanted = directory.resolve(ARRIVING + index);
         try (DirectoryStream<Path> found = Files.newDirectoryStream(directory, ARRIVING + "*")) {
             for (Path earlier : found) {
@@ -145,8 +148,8 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         return Files.createDirectories(wanted);
     }
 
-    /** Deletes what has come of snapshots up to an entry. */
-    void forgetArriving(long index) {
+    /** Deletes partial downloads of snapshots up to {@code index}. */
+    void deletePartial(long index) {
         try (DirectoryStream<Path> found = Files.newDirectoryStream(directory, ARRIVING + "*")) {
             for (Path one : found) {
                 if (Long.parseLong(one.getFileName().toString().substring(ARRIVING.length())) <= index) {
@@ -154,25 +157,25 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
                 }
             }
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "a snapshot that is not needed stays in " + directory + ": " + e);
+            LOG.log(Level.WARNING, "cannot delete an obsolete snapshot in " + directory + ": " + e);
         }
     }
 
-    /** Writes to the log of the server which transfer begins, unless it is the last one once more. */
-    synchronized void begins(String next) {
+    /** Logs the start of a transfer, unless it repeats the previous one. */
+    synchronized void logTransferStart(String next) {
         if (!next.equals(transfer)) {
             transfer = next;
-            LOG.log(Level.INFO, ended.isEmpty() ? next : next + "; the last transfer has ended, for " + ended);
+            LOG.log(Level.INFO, ended.isEmpty() ? next : next + "; the previous transfer failed: " + ended);
         }
     }
 
-    /** Takes note of why a transfer has ended. */
+    /** Records why a transfer ended. */
     synchronized void ended(String why) {
         ended = why;
     }
 
-    /** Takes from the last snapshot what is the same in another one. */
-    void reuse(List<Wanted> wanted, FileTransfer transfer) throws IOException {
+    /** Hard-links the wanted files that the latest local snapshot already has. */
+    void reuse(List<RemoteFile> wanted, FileTransfer transfer) throws IOException {
         SnapshotReader last = open();
         if (last == null) {
             return;
@@ -184,7 +187,7 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
                 FileDigest.parse(file.getChecksum())
                         .ifPresent(digest -> known.put(digest.content(), Path.of(last.getPath(), name)));
             }
-            for (Wanted file : wanted) {
+            for (RemoteFile file : wanted) {
                 Path same =
                         file.digest().map(digest -> known.get(digest.content())).orElse(null);
                 if (same != null && !Files.exists(transfer.path(file))) {
@@ -196,11 +199,11 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         }
     }
 
-    /** Makes what has come a snapshot of this node. */
+    /** Turns a completed download into a local snapshot. */
     void add(LocalSnapshotPbMeta table, FileTransfer transfer) throws IOException {
         SnapshotWriter writer = create(true);
         if (writer == null) {
-            throw new IOException("no snapshot can be begun in " + directory);
+            throw new IOException("cannot create a snapshot in " + directory);
         }
         Path root = directory.resolve(Path.of(writer.getPath()).getFileName());
         Set<Path> directories = new HashSet<>(Set.of(root));
@@ -210,7 +213,7 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
                 throw new IOException("a snapshot has a file outside of its directory: " + file.getName());
             }
             directories.add(Files.createDirectories(path.resolveSibling("")));
-            var unusedLink = Files.createLink(path, transfer.path(Wanted.of(file)));
+            var unusedLink = Files.createLink(path, transfer.path(RemoteFile.of(file)));
             boolean unused = writer.addFile(file.getName(), file.getMeta());
         }
         for (Path one : directories) {
@@ -220,15 +223,15 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         writer.close();
         long index = table.getMeta().getLastIncludedIndex();
         if (getLastSnapshotIndex() != index) {
-            throw new IOException("the snapshot up to entry " + index + " could not be put into " + directory);
+            throw new IOException("the snapshot up to entry " + index + " could not be stored in " + directory);
         }
-        forgetArriving(index);
+        deletePartial(index);
     }
 
-    /** Tells the engine which files a snapshot has in one of its directories, and the digest of each. */
-    static void describe(SnapshotWriter writer, String part) throws IOException {
+    /** Registers the files in a subdirectory of the snapshot with JRaft, along with their digests. */
+    static void addFilesWithDigests(SnapshotWriter writer, String part) throws IOException {
         Path root = Path.of(writer.getPath());
-        Map<Object, LocalFileMeta> known = known(root.resolveSibling(""));
+        Map<Object, LocalFileMeta> known = knownDigests(root.resolveSibling(""));
         try (DirectoryStream<Path> files = Files.newDirectoryStream(root.resolve(part))) {
             for (Path file : files) {
                 LocalFileMeta described = known.get(key(file));
@@ -238,15 +241,16 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
                             .build();
                 }
                 if (!writer.addFile(part + "/" + file.getFileName(), described)) {
-                    throw new IOException("the engine does not take " + file);
+                    throw new IOException("JRaft rejected the snapshot file " + file);
                 }
             }
         }
     }
 
-    /** Says whether an earlier snapshot than the one that is begun has the digest of a file. */
-    static Predicate<Path> described(SnapshotWriter writer) throws IOException {
-        Set<Object> known = known(Path.of(writer.getPath()).resolveSibling("")).keySet();
+    /** Returns a test for whether an earlier snapshot has recorded a file's digest. */
+    static Predicate<Path> hasKnownDigest(SnapshotWriter writer) throws IOException {
+        Set<Object> known =
+                knownDigests(Path.of(writer.getPath()).resolveSibling("")).keySet();
         return file -> {
             try {
                 return known.contains(key(file));
@@ -256,8 +260,8 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         };
     }
 
-    /** The files of earlier snapshots. They share most with a new one, which need not be read again. */
-    private static Map<Object, LocalFileMeta> known(Path snapshots) throws IOException {
+    /** The digests of earlier snapshots' files. A new snapshot shares most of them, so they need not be read again. */
+    private static Map<Object, LocalFileMeta> knownDigests(Path snapshots) throws IOException {
         Map<Object, LocalFileMeta> known = new HashMap<>();
         try (DirectoryStream<Path> found = Files.newDirectoryStream(snapshots, Snapshot.JRAFT_SNAPSHOT_PREFIX + "*")) {
             for (Path snapshot : found) {
@@ -276,7 +280,7 @@ final class ReplicaSnapshots extends LocalSnapshotStorage {
         return known;
     }
 
-    /** Which file of the disk it is, by whatever name. */
+    /** Identifies a file across its hard links. */
     private static Object key(Path file) throws IOException {
         Object key = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
         return key == null ? file : key;

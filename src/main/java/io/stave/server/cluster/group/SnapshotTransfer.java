@@ -15,9 +15,9 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.stave.server.cluster.wire.FileTransfer;
+import io.stave.server.cluster.wire.FileTransfer.RemoteFile;
 import io.stave.server.cluster.wire.FileTransfer.SourceException;
-import io.stave.server.cluster.wire.FileTransfer.Wanted;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.PeerNetwork;
 import java.io.IOException;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -29,23 +29,23 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gets a snapshot from the node that leads. If that fails or the engine ends it, which it does whenever a leader is
- * elected, the next one goes on with what has come.
+ * Downloads a snapshot from the leader. If the transfer fails, or JRaft cancels it as it does after every election, the
+ * next one resumes from what has arrived.
  */
 final class SnapshotTransfer extends SnapshotCopier {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    private static final int ANSWER_MILLIS = 10_000;
+    private static final int RESPONSE_TIMEOUT_MILLIS = 10_000;
 
     private final ReplicaSnapshots snapshots;
     private final RaftClientService nodes;
     private final Endpoint from;
 
-    /** By what number the other node knows its snapshot. */
+    /** The sender's reader id for this snapshot. */
     private final long number;
 
-    private final Thread thread = Network.threads("stave-transfer").newThread(this::run);
+    private final Thread thread = PeerNetwork.threads("stave-transfer").newThread(this::run);
     private final CompletableFuture<LocalSnapshotPbMeta> table = new CompletableFuture<>();
     private volatile @Nullable SnapshotReader reader;
 
@@ -54,7 +54,7 @@ final class SnapshotTransfer extends SnapshotCopier {
     private @Nullable FileTransfer files;
 
     /**
-     * Creates it.
+     * Creates a transfer.
      *
      * @param uri {@code remote://address:port/number}
      */
@@ -81,7 +81,7 @@ final class SnapshotTransfer extends SnapshotCopier {
     public synchronized void cancel() {
         cancelled = true;
         if (isOk()) {
-            setError(RaftError.ECANCELED, "the transfer was ended");
+            setError(RaftError.ECANCELED, "the transfer was cancelled");
         }
         boolean unused = table.cancel(false);
         if (files != null) {
@@ -112,8 +112,8 @@ final class SnapshotTransfer extends SnapshotCopier {
         } catch (SourceException | CompletionException | CancellationException e) {
             fail(RaftError.EAGAIN, e);
         } catch (IOException e) {
-            LOG.log(Level.ERROR, "the data that " + from + " sends cannot be stored: " + e);
-            snapshots.forgetArriving(Long.MAX_VALUE); // It may be what fills the disk.
+            LOG.log(Level.ERROR, "cannot store the snapshot from " + from + ": " + e);
+            snapshots.deletePartial(Long.MAX_VALUE); // The download may be what fills the disk.
             fail(RaftError.EIO, e);
         }
     }
@@ -122,29 +122,30 @@ final class SnapshotTransfer extends SnapshotCopier {
         if (!nodes.connect(from)) {
             throw new SourceException("there is no connection to " + from);
         }
-        ask(
+        requestFile(
                 GetFileRequest.newBuilder()
                         .setFilename(Snapshot.JRAFT_SNAPSHOT_META_FILE)
                         .setOffset(0)
                         .setCount(Integer.MAX_VALUE),
-                new Table());
+                new FileListCallback());
         LocalSnapshotPbMeta wanted = table.join();
         long index = wanted.getMeta().getLastIncludedIndex();
         if (snapshots.getLastSnapshotIndex() < index) {
-            FileTransfer transfer = begin(snapshots.arriving(index));
-            List<Wanted> all = wanted.getFilesList().stream().map(Wanted::of).toList();
+            FileTransfer transfer = begin(snapshots.partialDirectory(index));
+            List<RemoteFile> all =
+                    wanted.getFilesList().stream().map(RemoteFile::of).toList();
             transfer.keepOnly(all);
             snapshots.reuse(all, transfer);
-            snapshots.begins(from + " sends the data up to entry " + index + " of the log, of which "
-                    + (transfer.arrived(all) >> 20) + " MiB are here already");
-            transfer.bring(all);
+            snapshots.logTransferStart("receiving a snapshot from " + from + " up to log index " + index + ", of which "
+                    + (transfer.downloadedBytes(all) >> 20) + " MiB are already here");
+            transfer.download(all);
             snapshots.add(wanted, transfer);
         }
         return snapshots.open();
     }
 
     private synchronized FileTransfer begin(Path directory) {
-        FileTransfer transfer = new FileTransfer(directory, this::ask, snapshots.pace());
+        FileTransfer transfer = new FileTransfer(directory, this::requestFile, snapshots.pace());
         if (cancelled) {
             transfer.cancel();
         }
@@ -152,12 +153,12 @@ final class SnapshotTransfer extends SnapshotCopier {
         return transfer;
     }
 
-    private void ask(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> answer) {
-        var unused = nodes.getFile(from, request.setReaderId(number).build(), ANSWER_MILLIS, answer);
+    private void requestFile(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> answer) {
+        var unused = nodes.getFile(from, request.setReaderId(number).build(), RESPONSE_TIMEOUT_MILLIS, answer);
     }
 
-    /** Takes the list of the snapshot's files. */
-    private final class Table extends RpcResponseClosureAdapter<GetFileResponse> {
+    /** Receives the snapshot's file list. */
+    private final class FileListCallback extends RpcResponseClosureAdapter<GetFileResponse> {
         @Override
         public void run(Status status) {
             try {

@@ -1,6 +1,6 @@
 /**
- * A replica and its part in the group that agrees on its log: {@link io.stave.server.cluster.group.Member}. Raft is
- * that of SOFAJRaft; its log lies in a store of Stave ({@link io.stave.server.cluster.group.RaftLog}).
+ * One replica and its role in a Raft group; start with {@link io.stave.server.cluster.group.RaftMember}. The Raft
+ * implementation is SOFAJRaft, with its log kept in a Stave store ({@link io.stave.server.cluster.group.RaftLog}).
  */
 @NullMarked
 package io.stave.server.cluster.group;

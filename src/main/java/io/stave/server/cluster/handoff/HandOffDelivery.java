@@ -1,8 +1,8 @@
 package io.stave.server.cluster.handoff;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.stave.server.cluster.group.Contact;
-import io.stave.server.cluster.group.HandOffWatch;
+import io.stave.server.cluster.group.GroupReachability;
+import io.stave.server.cluster.group.HandOffTracker;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.handoff.HandOffProtocol.Decision;
 import io.stave.server.cluster.handoff.HandOffProtocol.Rejected;
@@ -36,27 +36,27 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the writes that nodes have kept to the log, when that can be reached again. Those that came too late are
- * listed, until somebody decides about them.
+ * Delivers pending hand-offs to the log once the leader is reachable again. Those rejected as too late are kept until
+ * an operator applies or drops them.
  */
 public final class HandOffDelivery implements AutoCloseable {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    private static final int SENT_TOGETHER = 1_000;
+    private static final int PAGE_SIZE = 1_000;
 
     /**
-     * For so long a write waits for a leader, and is then sent anew. Meanwhile the time of the log stands still, and
-     * what others write next would look older.
+     * How long a delivery waits for a leader before it is rebuilt and resent. Log time stands still meanwhile, so later
+     * writes by others would look older.
      */
-    private static final int LEADER_MILLIS = 250;
+    private static final int LEADER_TIMEOUT_MILLIS = 250;
 
     private static final long SETTLING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** What waits is looked through again after nine times as long as that took, or this. */
-    private static final long LONGEST_REST_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** Caps the delay between scans of the pending items, which is nine times the duration of the last scan. */
+    private static final long MAX_SCAN_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** What became of a write that was sent. */
+    /** The result of one delivery. */
     private record Sent(
             Item item, @Nullable Outcome outcome, @Nullable Throwable failure) {}
 
@@ -64,32 +64,32 @@ public final class HandOffDelivery implements AutoCloseable {
     private final NodeContext node;
     private final HandOffStore store;
     private final ShardSource shards;
-    private final Others others;
+    private final HandOffPeers others;
     private final Router router;
     private final BooleanSupplier isMember;
-    private final LogTimes times;
+    private final HandOffClock times;
 
     private volatile boolean isSending;
 
-    /** When what waits, which may be much while nobody takes it, is looked through again. */
+    /** When to scan the pending items again. There may be many while the leader is unreachable. */
     private volatile long next;
 
-    private volatile String complaint = "";
+    private volatile String lastError = "";
 
-    /** The other nodes that have not heard yet what this one has done with their writes; null if nobody has looked. */
+    /** The peers that have not yet been told what this node did with their hand-offs; null if unknown. */
     private volatile @Nullable Set<String> absent;
 
     private volatile boolean closed;
 
-    /** Opens what is left from before; see {@link HandOffs}. */
+    /** Opens any hand-offs left from before the restart; see {@link HandOffService}. */
     HandOffDelivery(
             PeerId self,
             NodeContext node,
             ShardSource shards,
-            Others others,
+            HandOffPeers others,
             Router router,
             BooleanSupplier isMember,
-            LogTimes times) {
+            HandOffClock times) {
         this.self = self;
         this.node = node;
         this.store = node.handOffs().store();
@@ -102,7 +102,7 @@ public final class HandOffDelivery implements AutoCloseable {
         open();
         others.serve(
                 HandOffProtocol.LIST,
-                request -> CompletableFuture.completedFuture(new Rejected(store.refused(null, SENT_TOGETHER))));
+                request -> CompletableFuture.completedFuture(new Rejected(store.refused(null, PAGE_SIZE))));
         others.serve(HandOffProtocol.DECIDE, request -> decide(request.id(), request.apply()));
     }
 
@@ -112,7 +112,7 @@ public final class HandOffDelivery implements AutoCloseable {
 
     private void open() {
         try {
-            if (node.machine().has(store.directory())) {
+            if (node.machine().exists(store.directory())) {
                 store.open();
                 var unused = forEach(store::waiting, item -> {
                     times.unsureUntil(item.write().taken());
@@ -120,14 +120,14 @@ public final class HandOffDelivery implements AutoCloseable {
                 });
             }
         } catch (ServiceException e) {
-            complain("writes that this node has kept for the cluster cannot be read: " + e.getMessage());
+            logOnce("cannot read this node's hand-offs: " + e.getMessage());
         }
     }
 
-    /** Once, though it is tried again. */
-    private void complain(String now) {
-        if (!now.equals(complaint)) {
-            complaint = now;
+    /** Logs an error once, although the operation is retried. */
+    private void logOnce(String now) {
+        if (!now.equals(lastError)) {
+            lastError = now;
             LOG.log(Level.ERROR, now);
         }
     }
@@ -142,7 +142,7 @@ public final class HandOffDelivery implements AutoCloseable {
         if (apply
                 && late.write() instanceof Command.Put
                 && late.value(node.clock().millis()) == null) {
-            throw new ServiceException(Reason.UNAVAILABLE, id + " has expired meanwhile, and can only be dropped");
+            throw new ServiceException(Reason.UNAVAILABLE, id + " has expired and can only be dropped");
         }
         CompletableFuture<?> done = apply
                 ? router.execute(Transaction.of(late.write()), Consistency.QUORUM)
@@ -156,23 +156,23 @@ public final class HandOffDelivery implements AutoCloseable {
     }
 
     /**
-     * Sends what waits. To be called once a second.
+     * Delivers pending hand-offs. Called once per second.
      *
-     * @param isTaking whether a write is being taken that may not be in the store yet
+     * @param isTaking whether a hand-off is being accepted and may not be in the store yet
      */
-    void watch(boolean isTaking) {
+    void tick(boolean isTaking) {
         long before = times.now() - 1;
         if (shards.home().contact().isInDoubt()) {
-            next = nanos() + SETTLING_NANOS; // Who leads says first what time it is.
+            next = nanos() + SETTLING_NANOS; // Give the leader time to report its log time first.
         }
         if (isTaking || isSending) {
             return;
         }
-        boolean isEmpty = store.isRead() && store.waitingCount() == 0;
+        boolean isEmpty = store.isLoaded() && store.waitingCount() == 0;
         if (isEmpty || !isMember.getAsBoolean()) {
             settle(isEmpty, before);
         }
-        boolean hasWork = !isEmpty || store.refusedCount() + store.doneCount() > 0 && isOneBack();
+        boolean hasWork = !isEmpty || store.refusedCount() + store.doneCount() > 0 && hasAbsentNodeReturned();
         if (hasWork && isMember.getAsBoolean() && nanos() - next >= 0) {
             isSending = true;
             sendAll(before);
@@ -180,8 +180,8 @@ public final class HandOffDelivery implements AutoCloseable {
     }
 
     private void settle(boolean isSettled, long before) {
-        if (!store.isWhole() || !isMember.getAsBoolean() && store.waitingCount() > 0) {
-            node.handOffs().settled(HandOffWatch.UNSETTLED);
+        if (!store.isIntact() || !isMember.getAsBoolean() && store.waitingCount() > 0) {
+            node.handOffs().settled(HandOffTracker.UNSETTLED);
         } else if (isSettled) {
             node.handOffs().settled(before);
         }
@@ -189,41 +189,44 @@ public final class HandOffDelivery implements AutoCloseable {
 
     private void sendAll(long before) {
         long start = nanos();
-        var unused = CompletableFuture.runAsync(this::openAgain, node.workers())
-                .thenCompose(opened -> sendBehind(null, true))
+        var unused = CompletableFuture.runAsync(this::retryOpen, node.workers())
+                .thenCompose(opened -> sendAfter(null, true))
                 .thenCompose(isSettled -> {
                     if (closed) {
                         return CompletableFuture.completedFuture(null);
                     }
                     settle(isSettled, before);
-                    return tellOthers();
+                    return notifyOriginators();
                 })
                 .whenComplete((told, failure) -> {
                     if (failure != null && !closed) {
                         LOG.log(
                                 Level.WARNING,
-                                "writes that this node has kept for the cluster wait on: "
-                                        + RemoteShard.refusal(failure).getMessage());
+                                "hand-offs are still pending: "
+                                        + RemoteShard.toServiceException(failure)
+                                                .getMessage());
                     }
-                    next = nanos() + Math.min(LONGEST_REST_NANOS, 9 * (nanos() - start));
+                    next = nanos() + Math.min(MAX_SCAN_DELAY_NANOS, 9 * (nanos() - start));
                     isSending = false;
                 });
     }
 
-    private void openAgain() {
-        if (!store.isRead()) {
+    private void retryOpen() {
+        if (!store.isLoaded()) {
             open();
         }
     }
 
-    /** Sends what waits behind an item, some at a time; completes with whether none of this node's own wait on. */
-    private CompletableFuture<Boolean> sendBehind(@Nullable Item last, boolean isSettled) {
-        List<Item> page = closed ? List.of() : store.waiting(last, SENT_TOGETHER);
+    /**
+     * Delivers the items after {@code last}, page by page. Completes with whether all of this node's own were settled.
+     */
+    private CompletableFuture<Boolean> sendAfter(@Nullable Item last, boolean isSettled) {
+        List<Item> page = closed ? List.of() : store.waiting(last, PAGE_SIZE);
         return page.isEmpty()
                 ? CompletableFuture.completedFuture(isSettled)
                 : send(page)
                         .thenComposeAsync(
-                                settled -> sendBehind(page.get(page.size() - 1), isSettled && settled), node.workers());
+                                settled -> sendAfter(page.get(page.size() - 1), isSettled && settled), node.workers());
     }
 
     private CompletableFuture<Boolean> send(List<Item> page) {
@@ -233,14 +236,15 @@ public final class HandOffDelivery implements AutoCloseable {
             if (!isToBeSent(item)) {
                 continue;
             }
-            int shard = router.number(item.write().key());
-            Contact contact = shards.shard(shard).contact();
+            int shard = router.shardNumber(item.write().key());
+            GroupReachability contact = shards.shard(shard).contact();
             long time = shards.logTime(shard);
             if (contact.isLost() || contact.isInDoubt() || time == 0) {
                 isSettled &= !isOwn(item);
             } else {
                 sent.add(router.executeWithin(
-                                LEADER_MILLIS, times.inLog(item, time).transaction())
+                                LEADER_TIMEOUT_MILLIS,
+                                times.toShardTime(item, time).transaction())
                         .handle((outcome, failure) -> new Sent(item, outcome, failure)));
             }
         }
@@ -256,7 +260,7 @@ public final class HandOffDelivery implements AutoCloseable {
         boolean isSettled = areAllSent;
         for (Sent one : sent) {
             Result result = one.outcome == null ? null : one.outcome.result();
-            ServiceException why = one.failure == null ? null : RemoteShard.refusal(one.failure);
+            ServiceException why = one.failure == null ? null : RemoteShard.toServiceException(one.failure);
             if (result != null && result.done()) {
                 applied.add(one.item);
             } else if (result != null) {
@@ -270,18 +274,18 @@ public final class HandOffDelivery implements AutoCloseable {
         if (refused > 0) {
             LOG.log(
                     Level.WARNING,
-                    "too late for the cluster: " + refused + " of the writes that this node had kept; 'stave cluster "
-                            + "handoffs' lists them");
+                    refused
+                            + " of this node's hand-offs were rejected as too late; 'stave cluster handoffs' lists them");
         }
         boolean are = isSettled;
-        return forget(applied).thenApply(forgotten -> are);
+        return finishOnceApplied(applied).thenApply(forgotten -> are);
     }
 
     private boolean isOwn(Item item) {
         return item.node().equals(self.toString());
     }
 
-    /** Returns whether that matters: 1 or 0. */
+    /** Marks an item as rejected. Returns 1, or 0 if a newer one has replaced it. */
     private int refuse(Item item, String why) {
         if (!isOwn(item)) {
             absent = null;
@@ -289,7 +293,9 @@ public final class HandOffDelivery implements AutoCloseable {
         return store.refuse(item, why) ? 1 : 0;
     }
 
-    /** Another node's are left to that one as long as it answers; it says when it has done with them. */
+    /**
+     * A copy is left to its originating node as long as that responds, and dropped once it reports the item as settled.
+     */
     private boolean isToBeSent(Item item) {
         if (isOwn(item)) {
             return true;
@@ -298,14 +304,14 @@ public final class HandOffDelivery implements AutoCloseable {
         if (settled >= item.write().taken()) {
             store.remove(item);
         }
-        return settled == HandOffWatch.UNSETTLED;
+        return settled == HandOffTracker.UNSETTLED;
     }
 
-    /** Up to when a node has done with all writes that it has taken, if it answers. */
+    /** The time up to which a peer has settled all its hand-offs, if it responds. */
     private long settledBy(String name) {
         PeerId taker = PeerId.parsePeer(name);
         Long said = taker == null ? null : others.settled(taker);
-        return said == null ? HandOffWatch.UNSETTLED : said;
+        return said == null ? HandOffTracker.UNSETTLED : said;
     }
 
     private boolean isMember(String name) {
@@ -313,28 +319,28 @@ public final class HandOffDelivery implements AutoCloseable {
                 .anyMatch(member -> member.toString().equals(name));
     }
 
-    private boolean isOneBack() {
+    private boolean hasAbsentNodeReturned() {
         Set<String> known = absent;
         return known == null
-                || known.stream().anyMatch(taker -> settledBy(taker) != HandOffWatch.UNSETTLED || !isMember(taker));
+                || known.stream().anyMatch(taker -> settledBy(taker) != HandOffTracker.UNSETTLED || !isMember(taker));
     }
 
     /**
-     * Has other nodes hear what this one has done with their writes while they were away. What was not applied is
-     * listed there alone then, and what somebody has decided about is not listed again.
+     * Reconciles with peers whose hand-offs this node handled while they were down. Afterwards a rejected item is
+     * listed only on its originating node, and a resolved one is not listed again.
      */
-    private CompletableFuture<?> tellOthers() {
-        if (!isOneBack()) {
+    private CompletableFuture<?> notifyOriginators() {
+        if (!hasAbsentNodeReturned()) {
             return CompletableFuture.completedFuture(null);
         }
         Set<String> takers = new HashSet<>();
         return forEach(store::refused, item -> {
                     boolean isTaken = !isOwn(item) && isMember(item.node());
-                    return isTaken ? tell(item, false, takers) : CompletableFuture.completedFuture(null);
+                    return isTaken ? notifyOriginator(item, false, takers) : CompletableFuture.completedFuture(null);
                 })
                 .thenCompose(told -> forEach(store::done, item -> {
                     if (isMember(item.node())) {
-                        return tell(item, true, takers);
+                        return notifyOriginator(item, true, takers);
                     }
                     store.remove(item);
                     return CompletableFuture.completedFuture(null);
@@ -342,7 +348,7 @@ public final class HandOffDelivery implements AutoCloseable {
                 .thenAccept(told -> absent = takers);
     }
 
-    /** Does something with each item, one after the other. */
+    /** Runs an action on every item, page by page. */
     private CompletableFuture<?> forEach(
             BiFunction<@Nullable Item, Integer, List<Item>> pages, Function<Item, CompletableFuture<?>> action) {
         return forEach(pages, null, action);
@@ -352,7 +358,7 @@ public final class HandOffDelivery implements AutoCloseable {
             BiFunction<@Nullable Item, Integer, List<Item>> pages,
             @Nullable Item last,
             Function<Item, CompletableFuture<?>> action) {
-        List<Item> page = closed ? List.of() : pages.apply(last, SENT_TOGETHER);
+        List<Item> page = closed ? List.of() : pages.apply(last, PAGE_SIZE);
         if (page.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -361,10 +367,14 @@ public final class HandOffDelivery implements AutoCloseable {
         return all.thenComposeAsync(done -> forEach(pages, page.get(page.size() - 1), action), node.workers());
     }
 
-    /** @param isDone whether the node that has taken a write may still list it */
-    private CompletableFuture<?> tell(Item item, boolean isDone, Set<String> takers) {
+    /**
+     * Drops the local record of an item once its originating node has settled it.
+     *
+     * @param isDone whether it is resolved, so that the originating node must stop listing it
+     */
+    private CompletableFuture<?> notifyOriginator(Item item, boolean isDone, Set<String> takers) {
         boolean answers = settledBy(item.node()) >= item.write().taken();
-        return (answers && isDone ? forgets(item) : CompletableFuture.completedFuture(answers))
+        return (answers && isDone ? dropAtOriginator(item) : CompletableFuture.completedFuture(answers))
                 .thenAcceptAsync(
                         hears -> {
                             if (hears) {
@@ -378,8 +388,8 @@ public final class HandOffDelivery implements AutoCloseable {
                         node.workers());
     }
 
-    /** Has the node that has taken a write not list it, if it does. */
-    private CompletableFuture<Boolean> forgets(Item item) {
+    /** Tells the originating node to drop an item, if it still lists it. */
+    private CompletableFuture<Boolean> dropAtOriginator(Item item) {
         PeerId taker = PeerId.parsePeer(item.node());
         Decision forget = new Decision(item.id(), false);
         return taker == null
@@ -388,10 +398,10 @@ public final class HandOffDelivery implements AutoCloseable {
                         .handle((answer, failure) -> failure == null);
     }
 
-    /** Not before this node's replicas have them, for somebody may read here what he has written. */
-    private CompletableFuture<?> forget(List<Item> applied) {
+    /** Waits until the local replicas have applied the items, to preserve read-your-writes on this node. */
+    private CompletableFuture<?> finishOnceApplied(List<Item> applied) {
         Set<Integer> numbers = new HashSet<>();
-        applied.forEach(item -> numbers.add(router.number(item.write().key())));
+        applied.forEach(item -> numbers.add(router.shardNumber(item.write().key())));
         List<CompletableFuture<?>> here = new ArrayList<>();
         for (int number : numbers) {
             LocalShard shard = shards.local(number);
@@ -403,7 +413,7 @@ public final class HandOffDelivery implements AutoCloseable {
                 .thenRunAsync(() -> applied.forEach(this::finish), node.workers());
     }
 
-    /** A write is in the log, or somebody has decided that it never will be. */
+    /** Called when an item is in the log, or an operator has dropped it. */
     private void finish(Item item) {
         if (isOwn(item)) {
             store.remove(item);

@@ -10,7 +10,7 @@ import io.stave.server.cluster.wire.Fields;
 import java.util.Base64;
 import java.util.List;
 
-/** The requests about hand-offs. {@link HandOffs} and {@link HandOffDelivery} serve them. */
+/** The requests about hand-offs. {@link HandOffService} and {@link HandOffDelivery} serve them. */
 public final class HandOffProtocol {
 
     /** Stores a second copy of a hand-off on the receiving node. */

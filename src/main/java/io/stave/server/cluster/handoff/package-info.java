@@ -1,4 +1,4 @@
-/** Writes at {@code one} while nobody leads: the node keeps them until somebody does. */
+/** Hand-offs: writes at consistency {@code one} that a node queues locally until it can reach a leader. */
 @NullMarked
 package io.stave.server.cluster.handoff;
 

@@ -7,12 +7,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a node does with the directories of its part of the cluster, beside the stores in them. */
+/** Deletes directory trees in a node's cluster directory. */
 public final class Directories {
 
     private Directories() {}
 
-    /** Deletes a directory with all that is in it, if it is there. */
+    /** Deletes a directory recursively, if it exists. */
     public static void delete(Path directory) throws IOException {
         if (Files.exists(directory)) {
             empty(directory);
@@ -20,7 +20,7 @@ public final class Directories {
         }
     }
 
-    /** Deletes all that is in a directory. */
+    /** Deletes a directory's contents. */
     public static void empty(Path directory) throws IOException {
         List<Path> all;
         try (Stream<Path> found = Files.walk(directory)) {

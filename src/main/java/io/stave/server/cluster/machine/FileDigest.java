@@ -9,22 +9,22 @@ import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /**
- * What tells a file of a store from all others, whatever their names are. The zeros at its end do not count: a store
- * writes some ahead, and cuts them off when it is opened the next time.
+ * Identifies a store file by its content. Trailing zeros are ignored, because a store writes zeros ahead and truncates
+ * them at the next open.
  *
- * @param length with these zeros
- * @param filled without them
- * @param checksum of 64 bits. A cryptographic one would take ten times as long, and nodes do not attack each other
+ * @param length the length with trailing zeros
+ * @param filled the length without them
+ * @param checksum a 64-bit hash. A cryptographic one would be ten times slower, and nodes trust each other
  */
 public record FileDigest(long length, long filled, long checksum) {
 
-    private static final int PIECE = 1 << 20;
+    private static final int BUFFER_BYTES = 1 << 20;
     private static final long MULTIPLIER = 0x9E3779B97F4A7C15L;
 
-    /** Reads a file. */
+    /** Computes the digest of a file. */
     public static FileDigest of(Path file) throws IOException {
         Sum sum = new Sum();
-        ByteBuffer piece = ByteBuffer.allocate(PIECE).order(ByteOrder.LITTLE_ENDIAN);
+        ByteBuffer piece = ByteBuffer.allocate(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
         long length = 0;
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
             for (int count = 0; count >= 0; count = channel.read(piece)) {
@@ -50,7 +50,7 @@ public record FileDigest(long length, long filled, long checksum) {
             for (piece.flip(); piece.hasRemaining(); at += Long.BYTES) {
                 long word = piece.getLong();
                 if (word != 0) {
-                    // The place stands for the zeros before it.
+                    // Mixing in the offset accounts for skipped zeros.
                     value = (value ^ word ^ at * MULTIPLIER) * MULTIPLIER;
                     value ^= value >>> Integer.SIZE;
                     filled = at + Long.BYTES - Long.numberOfLeadingZeros(word) / Byte.SIZE;
@@ -60,7 +60,7 @@ public record FileDigest(long length, long filled, long checksum) {
         }
     }
 
-    /** Reads what {@link #toString} has written; nothing if it is something else. */
+    /** Parses the output of {@link #toString}; empty if malformed. */
     public static Optional<FileDigest> parse(String text) {
         String[] parts = text.split("-", -1);
         try {
@@ -73,7 +73,7 @@ public record FileDigest(long length, long filled, long checksum) {
         }
     }
 
-    /** The same for all files that only differ in the zeros at their ends. */
+    /** A key that is equal for files that differ only in trailing zeros. */
     public String content() {
         return filled + "-" + Long.toHexString(checksum);
     }

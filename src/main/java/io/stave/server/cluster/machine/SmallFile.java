@@ -16,7 +16,7 @@ public final class SmallFile {
 
     private SmallFile() {}
 
-    /** Reads the lines; there are none if there is no such file. */
+    /** Returns empty properties if the file does not exist. */
     public static Properties read(Path file) throws IOException {
         Properties lines = new Properties();
         if (Files.exists(file)) {

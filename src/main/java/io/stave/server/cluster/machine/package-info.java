@@ -1,4 +1,4 @@
-/** What a node asks of its machine: the time, space, small files and directories. */
+/** A node's access to its host: clocks, disk space, small files and directories. */
 @NullMarked
 package io.stave.server.cluster.machine;
 

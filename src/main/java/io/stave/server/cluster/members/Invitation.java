@@ -5,8 +5,8 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.stave.server.cluster.node.NodeFile;
-import io.stave.server.cluster.wire.Authority;
-import io.stave.server.cluster.wire.Identity;
+import io.stave.server.cluster.wire.CertificateAuthority;
+import io.stave.server.cluster.wire.NodeIdentity;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -23,27 +23,27 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * What somebody gives to a node that is to join a cluster, in one word: {@code host:port/secret}. Any member can tell
- * whether the secret is good, for it is signed; nobody keeps a list of them.
+ * A join token, {@code host:port/secret}. The secret is signed, so any member can verify it and none has to store it.
  *
- * @param member whom to ask
- * @param secret in base64: the first 16 bytes of the fingerprint of the cluster's {@link Authority}, until when it is
- *     good in minutes since 1970 (4), the name of the member to replace, which may be empty, and a signature (16)
+ * @param member the node to contact
+ * @param secret Base64 in the token: the first 16 bytes of the fingerprint of the cluster's
+ *     {@link CertificateAuthority}, the expiry in minutes since the Unix epoch (4 bytes), the id of the member to
+ *     replace, which may be empty, and an HMAC (16 bytes)
  */
 public record Invitation(PeerId member, byte[] secret) {
 
-    private static final Duration GOOD_FOR = Duration.ofDays(1);
+    private static final Duration VALIDITY = Duration.ofDays(1);
 
     private static final int FINGERPRINT_LENGTH = 16;
     private static final int SIGNATURE_LENGTH = 16;
     private static final int HEADER_LENGTH = FINGERPRINT_LENGTH + Integer.BYTES;
 
-    /** Makes one. */
-    public static Invitation of(Authority authority, PeerId member, String replaced, Instant now) {
+    /** Creates an invitation that is valid for one day. */
+    public static Invitation of(CertificateAuthority authority, PeerId member, String replaced, Instant now) {
         byte[] name = replaced.getBytes(StandardCharsets.US_ASCII);
         byte[] signed = ByteBuffer.allocate(HEADER_LENGTH + name.length)
                 .put(authority.fingerprint(), 0, FINGERPRINT_LENGTH)
-                .putInt((int) (now.plus(GOOD_FOR).getEpochSecond() / 60))
+                .putInt((int) (now.plus(VALIDITY).getEpochSecond() / 60))
                 .put(name)
                 .array();
         byte[] secret = Arrays.copyOf(signed, signed.length + SIGNATURE_LENGTH);
@@ -51,7 +51,7 @@ public record Invitation(PeerId member, byte[] secret) {
         return new Invitation(member, secret);
     }
 
-    private static byte[] signature(Authority authority, byte[] signed) {
+    private static byte[] signature(CertificateAuthority authority, byte[] signed) {
         try {
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec(authority.encodedKey(), "HmacSHA256"));
@@ -62,9 +62,9 @@ public record Invitation(PeerId member, byte[] secret) {
     }
 
     /**
-     * Reads one as somebody has pasted it.
+     * Parses a token.
      *
-     * @throws IllegalArgumentException if it is none
+     * @throws IllegalArgumentException if it is malformed
      */
     public static Invitation parse(String word) {
         int slash = word.lastIndexOf('/');
@@ -73,7 +73,7 @@ public record Invitation(PeerId member, byte[] secret) {
         try {
             secret = Base64.getUrlDecoder().decode(word.substring(slash + 1));
         } catch (IllegalArgumentException e) {
-            // It is too short, then.
+            // Reported below as too short.
         }
         if (member == null || secret.length < HEADER_LENGTH + SIGNATURE_LENGTH) {
             throw new IllegalArgumentException(
@@ -82,7 +82,7 @@ public record Invitation(PeerId member, byte[] secret) {
         return new Invitation(member, secret);
     }
 
-    /** The whole word. */
+    /** The token. */
     @Override
     public String toString() {
         return member.getEndpoint() + "/"
@@ -90,45 +90,45 @@ public record Invitation(PeerId member, byte[] secret) {
     }
 
     /**
-     * Checks what a node has sent, and returns whom it is to replace; empty if nobody.
+     * Verifies a secret, and returns the member that it replaces; empty if none.
      *
-     * @throws IllegalArgumentException if the secret is not good, or no more
+     * @throws IllegalArgumentException if the secret is invalid or has expired
      */
-    public static String check(byte[] secret, Authority authority, Instant now) {
+    public static String check(byte[] secret, CertificateAuthority authority, Instant now) {
         int length = secret.length - SIGNATURE_LENGTH;
         if (length < HEADER_LENGTH
                 || !MessageDigest.isEqual(
                         Arrays.copyOfRange(secret, length, secret.length),
                         signature(authority, Arrays.copyOf(secret, length)))) {
             throw new IllegalArgumentException(
-                    "the secret is not of this cluster, or was mistyped; " + "'stave cluster add' prints a good one");
+                    "the secret does not belong to this cluster, or was mistyped; 'stave cluster add' prints a valid one");
         }
         long until = 60L * ByteBuffer.wrap(secret).getInt(FINGERPRINT_LENGTH);
         if (now.getEpochSecond() > until) {
-            throw new IllegalArgumentException("the secret was good until " + Instant.ofEpochSecond(until)
-                    + "; 'stave cluster add' makes a new one");
+            throw new IllegalArgumentException(
+                    "the secret expired at " + Instant.ofEpochSecond(until) + "; 'stave cluster add' prints a new one");
         }
         return new String(secret, HEADER_LENGTH, length - HEADER_LENGTH, StandardCharsets.US_ASCII);
     }
 
-    /** For somebody without a certificate, who knows the cluster by the fingerprint alone. */
+    /** A TLS context for a joining node, which has no certificate and knows only the cluster's fingerprint. */
     public SslContext forClient() throws SSLException {
         return SslContextBuilder.forClient()
                 .sslProvider(SslProvider.JDK)
-                .trustManager(new Trust())
+                .trustManager(new FingerprintTrustManager())
                 .endpointIdentificationAlgorithm(null)
-                .protocols(Identity.PROTOCOL)
+                .protocols(NodeIdentity.PROTOCOL)
                 .build();
     }
 
-    /** Trusts who shows a certificate that an authority with the fingerprint has signed. */
-    private final class Trust implements X509TrustManager {
+    /** Trusts a certificate signed by the authority with the invitation's fingerprint. */
+    private final class FingerprintTrustManager implements X509TrustManager {
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String kind) throws CertificateException {
             X509Certificate authority = chain[chain.length - 1];
-            byte[] fingerprint = Arrays.copyOf(Authority.fingerprint(authority), FINGERPRINT_LENGTH);
+            byte[] fingerprint = Arrays.copyOf(CertificateAuthority.fingerprint(authority), FINGERPRINT_LENGTH);
             if (!MessageDigest.isEqual(fingerprint, Arrays.copyOf(secret, FINGERPRINT_LENGTH))) {
-                throw new CertificateException(member + " is not of the cluster that the secret is for");
+                throw new CertificateException(member + " does not belong to the cluster that the secret is for");
             }
             try {
                 chain[0].verify(authority.getPublicKey());
@@ -139,7 +139,7 @@ public record Invitation(PeerId member, byte[] secret) {
 
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String kind) throws CertificateException {
-            throw new CertificateException("this is for clients alone");
+            throw new CertificateException("this trust manager is for clients only");
         }
 
         @Override

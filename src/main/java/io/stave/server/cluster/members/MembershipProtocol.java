@@ -2,12 +2,12 @@ package io.stave.server.cluster.members;
 
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.node.EpochInfo;
-import io.stave.server.cluster.wire.Control;
 import io.stave.server.cluster.wire.ControlClient;
 import io.stave.server.cluster.wire.ControlMessage;
 import io.stave.server.cluster.wire.ControlMessage.Empty;
+import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.cluster.wire.ControlRpc;
 import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.ShardInfo;
@@ -23,7 +23,7 @@ public final class MembershipProtocol {
 
     /** Exchanges an invitation for the cluster's certificate authority. */
     public static final ControlRpc<JoinRequest, JoinResponse> JOIN =
-            new ControlRpc<>(Control.JOIN, JoinRequest::decode, JoinResponse::decode);
+            new ControlRpc<>(ControlPlane.JOIN, JoinRequest::decode, JoinResponse::decode);
 
     /** Adds the sending node, which repeats the request until it is a member. */
     public static final ControlRpc<Candidate, MemberStatus> ADD =
@@ -46,7 +46,7 @@ public final class MembershipProtocol {
             new ControlRpc<>("primary", PrimaryRegion::decode, Empty::decode);
 
     /** Raises the minimum number of shards. */
-    public static final ControlRpc<SplitRequest, SplitResponse> DIVIDE =
+    public static final ControlRpc<SplitRequest, SplitResponse> SPLIT =
             new ControlRpc<>("divide", SplitRequest::decode, SplitResponse::decode);
 
     /** Lists the shards. */
@@ -65,11 +65,11 @@ public final class MembershipProtocol {
 
         @Override
         public Struct encode() {
-            return Fields.concat(Fields.of("secret", secret), Forms.encode(featureVersion));
+            return Fields.concat(Fields.of("secret", secret), FeatureVersions.encode(featureVersion));
         }
 
         public static JoinRequest decode(Struct fields) {
-            return new JoinRequest(Fields.text(fields, "secret"), Forms.decode(fields));
+            return new JoinRequest(Fields.text(fields, "secret"), FeatureVersions.decode(fields));
         }
     }
 
@@ -111,7 +111,8 @@ public final class MembershipProtocol {
         @Override
         public Struct encode() {
             return Fields.concat(
-                    Fields.of("name", name, "replaces", replaces, "region", region), Forms.encode(featureVersion));
+                    Fields.of("name", name, "replaces", replaces, "region", region),
+                    FeatureVersions.encode(featureVersion));
         }
 
         public static Candidate decode(Struct fields) {
@@ -119,7 +120,7 @@ public final class MembershipProtocol {
                     Fields.text(fields, "name"),
                     Fields.text(fields, "replaces"),
                     Fields.text(fields, "region"),
-                    Forms.decode(fields));
+                    FeatureVersions.decode(fields));
         }
     }
 
@@ -257,7 +258,7 @@ public final class MembershipProtocol {
         }
 
         public CompletableFuture<Struct> forward(ControlClient client, Endpoint leader) {
-            return client.ask(leader, Control.name(fields), Fields.concat(fields, Fields.of(FORWARDED, true)));
+            return client.ask(leader, ControlPlane.name(fields), Fields.concat(fields, Fields.of(FORWARDED, true)));
         }
 
         /** The same request, allowed one more hop. */

@@ -1,7 +1,7 @@
 package io.stave.server.cluster.members;
 
 import com.google.protobuf.Struct;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.node.EpochInfo;
 import io.stave.server.cluster.node.MemoryExchange;
 import io.stave.server.cluster.node.NodeFile;
@@ -12,7 +12,7 @@ import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.MemberState;
 import java.util.List;
 
-/** The requests with which nodes exchange their state. {@link Members} serves them. */
+/** The requests with which nodes exchange their state. {@link PeerMonitor} serves them. */
 public final class StateProtocol {
 
     /** The heartbeat: each node polls every peer once per second. */
@@ -72,11 +72,12 @@ public final class StateProtocol {
         public Struct encode() {
             return equals(ANONYMOUS)
                     ? Fields.of()
-                    : Fields.concat(sender.encode(), memory.encode(), Forms.encode(featureVersion));
+                    : Fields.concat(sender.encode(), memory.encode(), FeatureVersions.encode(featureVersion));
         }
 
         public static StateRequest decode(Struct fields) {
-            return new StateRequest(Introduction.decode(fields), MemoryExchange.decode(fields), Forms.decode(fields));
+            return new StateRequest(
+                    Introduction.decode(fields), MemoryExchange.decode(fields), FeatureVersions.decode(fields));
         }
 
         /** A request that does not compare memories. */
@@ -86,7 +87,7 @@ public final class StateProtocol {
     }
 
     /** A node's report, and its side of the comparison of memories. */
-    public record StateResponse(Report report, MemoryExchange memory) implements ControlMessage {
+    public record StateResponse(NodeReport report, MemoryExchange memory) implements ControlMessage {
 
         @Override
         public Struct encode() {
@@ -94,7 +95,7 @@ public final class StateProtocol {
         }
 
         public static StateResponse decode(Struct fields) {
-            return new StateResponse(Report.decode(fields), MemoryExchange.decode(fields));
+            return new StateResponse(NodeReport.decode(fields), MemoryExchange.decode(fields));
         }
     }
 
@@ -103,12 +104,13 @@ public final class StateProtocol {
 
         @Override
         public Struct encode() {
-            return Fields.of("members", members.stream().map(MemberForm::encode).toList());
+            return Fields.of(
+                    "members", members.stream().map(MemberStateCodec::encode).toList());
         }
 
         public static MemberStates decode(Struct fields) {
             return new MemberStates(Fields.structs(fields, "members").stream()
-                    .map(MemberForm::decode)
+                    .map(MemberStateCodec::decode)
                     .toList());
         }
     }

@@ -1,7 +1,6 @@
 /**
- * How the nodes of the cluster are, and whether this one belongs to them:
- * {@link io.stave.server.cluster.members.Members} asks them, {@link io.stave.server.cluster.members.Membership} knows
- * who this one is to them.
+ * Peer monitoring and this node's membership. {@link io.stave.server.cluster.members.PeerMonitor} polls the peers, and
+ * {@link io.stave.server.cluster.members.LocalMembership} tracks whether this node is a member.
  */
 @NullMarked
 package io.stave.server.cluster.members;

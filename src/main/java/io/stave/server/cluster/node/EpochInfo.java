@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node's {@link Epochs} as messages carry them. {@link Epochs#heard} interprets it.
+ * A node's {@link Epochs} as messages carry them. {@link Epochs#fromPeer} interprets it.
  *
  * @param number of the current epoch
  * @param lost the nodes without which the current epoch began

@@ -9,112 +9,114 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How the cluster has gone on without nodes that were lost, each time in another epoch. Two parts of it that did so
- * without each other tell by this which of them stays: that which lost fewer nodes when they parted. What comes later
- * changes nothing about it, so that all nodes of both parts come to the same answer whenever they meet.
+ * The cluster's history of forced recoveries. Each one drops the lost nodes and starts a new epoch. If two partitions
+ * both recover, their histories decide which one survives: the one that dropped fewer nodes at the point where they
+ * diverged. Later epochs do not affect the outcome, so all nodes on both sides agree whenever they meet.
  *
- * @param all the epochs, the earliest first
- * @param led the number of the last one in which a leader is known. In a later one nobody has written anything:
- *     somebody has tried to go on, and not all nodes have heard of it
+ * @param all the epochs, oldest first
+ * @param led the last epoch known to have had a leader. A later one has no writes: it is an attempted recovery that did
+ *     not reach all nodes
  */
 public record Epochs(List<Epoch> all, long led) {
 
     /**
-     * One of them.
+     * One recovery.
      *
-     * @param number higher than those before
-     * @param lost the names of the nodes without which it began, in the order of the alphabet
+     * @param number higher than all earlier ones
+     * @param lost the ids of the dropped nodes, sorted
      */
     record Epoch(long number, List<String> lost) {
 
         Epoch {
-            lost = lost.stream().sorted().toList(); // The first release has them in the order in which they joined.
+            lost = lost.stream().sorted().toList(); // The first release lists them in join order.
         }
 
-        /** Nodes that joined later did not hear who was lost, in an earlier release. */
-        private boolean isLike(Epoch other) {
+        /**
+         * An empty list matches any: in an earlier release, nodes that joined later were not told which nodes were
+         * lost.
+         */
+        private boolean matches(Epoch other) {
             return number == other.number && (lost.equals(other.lost) || lost.isEmpty() || other.lost.isEmpty());
         }
     }
 
     public static final Epochs NONE = new Epochs(List.of(), 0);
 
-    /** The part with the lesser epoch stays. */
+    /** The partition whose epoch sorts first survives. */
     private static final Comparator<Epoch> ORDER = Comparator.comparingInt(
                     (Epoch epoch) -> epoch.lost().size())
             .thenComparing(epoch -> String.join(",", epoch.lost()))
             .thenComparing(Epoch::number);
 
-    /** The number of the present epoch; 0 if the cluster never had to go on without nodes. */
+    /** The current epoch; 0 if there has never been a recovery. */
     public long number() {
         return all.isEmpty() ? 0 : all.get(all.size() - 1).number();
     }
 
-    /** The members without which the present epoch began. */
+    /** The members dropped at the start of the current epoch. */
     public List<PeerId> lost() {
         return all.isEmpty()
                 ? List.of()
                 : NodeFile.peers(all.get(all.size() - 1).lost());
     }
 
-    /** The names of all members without which an epoch has begun. */
-    public List<String> everLost() {
+    /** The ids of the members dropped in any epoch. */
+    public List<String> allLost() {
         return all.stream().flatMap(epoch -> epoch.lost().stream()).distinct().toList();
     }
 
-    /** The same with another epoch, in which nobody has led yet. */
+    /** Appends an epoch that has not had a leader yet. */
     public Epochs with(long number, Collection<String> lost) {
         Epoch next = new Epoch(number, List.copyOf(lost));
         return new Epochs(Stream.concat(all.stream(), Stream.of(next)).toList(), led);
     }
 
-    /** The same when somebody leads in the present epoch. */
-    public Epochs whenLed() {
+    /** Marks the current epoch as having had a leader. */
+    public Epochs withLeader() {
         return new Epochs(all, number());
     }
 
-    /** Of what several nodes know, that which has come furthest. */
+    /** The most advanced of several histories. */
     public static Epochs latest(Stream<Epochs> known) {
         return known.max(Comparator.comparingLong(Epochs::led).thenComparingLong(Epochs::number))
                 .orElse(NONE);
     }
 
-    /** How many epochs both have begun with. */
-    private static int common(List<Epoch> one, List<Epoch> other) {
+    private static int commonPrefixLength(List<Epoch> one, List<Epoch> other) {
         int count = 0;
-        while (count < Math.min(one.size(), other.size()) && one.get(count).isLike(other.get(count))) {
+        while (count < Math.min(one.size(), other.size()) && one.get(count).matches(other.get(count))) {
             count++;
         }
         return count;
     }
 
-    private List<Epoch> thatWereLed() {
+    private List<Epoch> epochsWithLeader() {
         return all.stream().filter(epoch -> epoch.number() <= led).toList();
     }
 
     /**
-     * Whether a node with these epochs belongs to the part that does not stay, as it sees from another one.
+     * Whether a node with this history is on the losing side, given a peer's history.
      *
-     * @param isMember whether the other one counts it among the members
+     * @param isMember whether the peer counts the node as a member
      */
-    public boolean areOver(Epochs other, boolean isMember) {
-        return completedBy(other).giveWayTo(other.completedBy(this), isMember);
+    public boolean isSupersededBy(Epochs other, boolean isMember) {
+        return completedBy(other).yieldsTo(other.completedBy(this), isMember);
     }
 
-    /** The first release remembers the last epoch alone. Those before it are taken to be what another node knows. */
+    /** The first release remembers only the last epoch, so the earlier ones are taken from the peer. */
     private Epochs completedBy(Epochs other) {
         long first = all.isEmpty() ? 0 : all.get(0).number();
         Stream<Epoch> before = other.all.stream().filter(epoch -> epoch.number() < first);
         return new Epochs(Stream.concat(before, all.stream()).toList(), led);
     }
 
-    private boolean giveWayTo(Epochs other, boolean isMember) {
-        if (common(all, other.all) == other.all.size()) {
-            return false; // The other one knows nothing of which this one has not heard.
+    private boolean yieldsTo(Epochs other, boolean isMember) {
+        if (commonPrefixLength(all, other.all) == other.all.size()) {
+            return false; // The peer's history is a prefix of this one.
         }
-        List<Epoch> own = thatWereLed();
-        List<Epoch> others = other.thatWereLed();
-        int parted = common(own, others);
+        List<Epoch> own = epochsWithLeader();
+        List<Epoch> others = other.epochsWithLeader();
+        int parted = commonPrefixLength(own, others);
         if (parted == others.size()) {
             return false;
         }
@@ -127,7 +129,7 @@ public record Epochs(List<Epoch> all, long led) {
     }
 
     /** A peer's epochs. If it sent only its current one, the earlier ones are assumed to be those known here. */
-    public Epochs heard(EpochInfo peer) {
+    public Epochs fromPeer(EpochInfo peer) {
         if (peer.history() != null) {
             return peer.history();
         }
@@ -137,14 +139,14 @@ public record Epochs(List<Epoch> all, long led) {
         return number == 0 ? NONE : new Epochs(before, number).with(number, peer.lost());
     }
 
-    /** As text for a file: {@code 1=node,node;2=node}. */
+    /** The file encoding: {@code 1=node,node;2=node}. */
     String encode() {
         return all.stream()
                 .map(epoch -> epoch.number() + "=" + String.join(",", epoch.lost()))
                 .collect(Collectors.joining(";"));
     }
 
-    /** Reads {@link #encode}. */
+    /** The inverse of {@link #encode}. */
     static Epochs decode(String text, long led) {
         List<Epoch> all = new ArrayList<>();
         for (String epoch : text.isEmpty() ? new String[0] : text.split(";", -1)) {

@@ -9,11 +9,11 @@ import io.stave.Stave;
 import io.stave.StaveException;
 import io.stave.StaveReader;
 import io.stave.StoreFailedException;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Command;
 import io.stave.server.service.HandOff;
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
@@ -37,45 +37,44 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes that nodes have taken while they could not reach who leads the cluster, on the disk of one of them. They wait
- * there until they are in the log; those that come too late stay until somebody decides about them. Of each key only
- * the newest waits.
+ * The on-disk queue of hand-offs: writes that a node accepted while it could not reach the leader. They stay here until
+ * they are in the log, and only the newest one per key is kept. Those that the log rejects as too late stay until an
+ * operator applies or drops them.
  *
- * <p>What waits lies under 0 and the key as the cluster stores it, the others under 1 and their {@link Item#id}. Under
- * 2 and the same is what this node has done with a copy, until the node that has taken the write knows it.
+ * <p>Pending items are stored under 0 and the stored key, rejected ones under 1 and their {@link Item#id}. Under 2 and
+ * the id are markers for copies that this node has dealt with, kept until the originating node knows.
  */
 public final class HandOffStore implements AutoCloseable {
 
-    /** So many bytes of them are kept. */
-    private static final long MOST_BYTES = 1L << 30;
+    private static final long MAX_BYTES = 1L << 30;
 
     private static final byte WAITING = 0;
     private static final byte REFUSED = 1;
     private static final byte DONE = 2;
 
-    /** In the place of a {@link Item#refusal}. */
+    /** Stored as the {@link Item#refusal} of a done marker. */
     private static final String IS_DONE = "done";
 
-    /** A page ends after so many bytes. */
+    /** A page ends once it reaches this size. */
     private static final long PAGE_BYTES = 4 << 20;
 
     /**
-     * A write.
+     * One hand-off.
      *
-     * @param node that took it, as the cluster names it
-     * @param refusal why it was not applied; empty as long as it waits
-     * @param transaction what brings it to the log: however often that comes, and from whichever node, it counts once
+     * @param node the id of the node that accepted it
+     * @param refusal why it was rejected; empty while it is pending
+     * @param transaction delivers it to the log. It is idempotent, however often and from whichever node it is sent
      */
     public record Item(String node, String refusal, Transaction transaction) {
 
-        private static final byte FORM = 1;
+        private static final byte FORMAT = 1;
 
-        /** No client can name a request like this, for it is no text. */
+        /** Not valid text, so it cannot collide with a client's idempotency key. */
         private static final byte PREFIX = (byte) 0xFF;
 
         private static final int DIGEST_LENGTH = 32;
 
-        /** An item for a write that a node takes now. */
+        /** Creates an item for a newly accepted write. */
         public static Item of(String node, HandOff write) {
             byte[] id = ByteBuffer.allocate(1 + Long.BYTES)
                     .put(PREFIX)
@@ -85,20 +84,19 @@ public final class HandOffStore implements AutoCloseable {
             return new Item(node, "", new Transaction(List.of(write), List.of(), false, once));
         }
 
-        /** {@return what is to be done} */
         public HandOff write() {
             return (HandOff) transaction.commands().get(0);
         }
 
-        /** {@return the same as if the node had taken it at another time} */
+        /** {@return a copy with another acceptance time} */
         private Item at(long taken) {
             return at(taken, write().sure());
         }
 
         /**
-         * {@return likewise}
+         * {@return a copy with another acceptance time}
          *
-         * @param sure whether that time can be compared with others
+         * @param sure whether that time is reliable enough to compare with others
          */
         public Item at(long taken, boolean sure) {
             HandOff moved = write().at(taken, sure);
@@ -111,38 +109,38 @@ public final class HandOffStore implements AutoCloseable {
             return once == null ? new byte[0] : once.key();
         }
 
-        /** {@return its name, in hexadecimal digits} */
+        /** {@return the id in hexadecimal} */
         public String id() {
             return HexFormat.of().formatHex(name(), 1, 1 + Long.BYTES);
         }
 
-        /** {@return the bytes for the disk, and for another node} */
+        /** {@return the encoding used on disk and on the wire} */
         public byte[] encode() {
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             try (DataOutputStream out = new DataOutputStream(bytes)) {
-                out.writeByte(FORM);
+                out.writeByte(FORMAT);
                 out.writeUTF(node);
                 out.writeUTF(refusal);
-                out.write(TransactionForm.encode(transaction));
+                out.write(TransactionCodec.encode(transaction));
             } catch (IOException e) {
-                throw new UncheckedIOException("memory does not fail", e);
+                throw new UncheckedIOException("in-memory write failed", e);
             }
             return bytes.toByteArray();
         }
 
-        /** Reads what {@link #encode} has written. */
+        /** The inverse of {@link #encode}. */
         public static Item decode(byte[] encoded) {
             try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(encoded))) {
-                if (in.readByte() == FORM) {
-                    return new Item(in.readUTF(), in.readUTF(), TransactionForm.read(in.readAllBytes()));
+                if (in.readByte() == FORMAT) {
+                    return new Item(in.readUTF(), in.readUTF(), TransactionCodec.read(in.readAllBytes()));
                 }
             } catch (IOException e) {
-                // The same answer.
+                // Reported below.
             }
-            throw new ServiceException(Reason.DAMAGED, "a write that was handed off has a form that nobody knows");
+            throw new ServiceException(Reason.DAMAGED, "a hand-off has an unknown format");
         }
 
-        /** What is left to be known when all is done. */
+        /** The done marker for this item, without the value. */
         private Item done() {
             HandOff write =
                     new HandOff(new Command.Delete(write().key()), write().taken(), write().since(), write().known());
@@ -154,14 +152,14 @@ public final class HandOffStore implements AutoCloseable {
             return refusal.isEmpty() ? WAITING : refusal.equals(IS_DONE) ? DONE : REFUSED;
         }
 
-        private byte[] place() {
+        private byte[] storageKey() {
             byte[] rest = refusal.isEmpty() ? write().key().stored() : name();
             return ByteBuffer.allocate(1 + rest.length).put(kind()).put(rest).array();
         }
     }
 
     private final Path directory;
-    private final long mostBytes;
+    private final long maxBytes;
     private final BiFunction<Path, Options, Stave> opener;
     private final AtomicInteger waiting = new AtomicInteger();
     private final AtomicInteger refused = new AtomicInteger();
@@ -170,57 +168,57 @@ public final class HandOffStore implements AutoCloseable {
     private @Nullable Stave store;
     private boolean closed;
 
-    /** Whether what was there at the start could be opened by now. */
-    private volatile boolean isRead = true;
+    /** Whether the store found at startup has been opened. */
+    private volatile boolean isLoaded = true;
 
     private volatile boolean isDamaged;
 
-    /** Creates it; the directory is made when something is put there. */
+    /** The directory is created on the first write. */
     public HandOffStore(Path directory) {
-        this(directory, MOST_BYTES);
+        this(directory, MAX_BYTES);
     }
 
-    public HandOffStore(Path directory, long mostBytes) {
-        this(directory, mostBytes, Stave::open);
+    public HandOffStore(Path directory, long maxBytes) {
+        this(directory, maxBytes, Stave::open);
     }
 
     /**
-     * Likewise.
+     * Creates the queue.
      *
      * @param opener opens the store in the directory
      */
-    public HandOffStore(Path directory, long mostBytes, BiFunction<Path, Options, Stave> opener) {
+    public HandOffStore(Path directory, long maxBytes, BiFunction<Path, Options, Stave> opener) {
         this.directory = directory;
-        this.mostBytes = mostBytes;
+        this.maxBytes = maxBytes;
         this.opener = opener;
     }
 
-    /** {@return where they are, if there ever were any} */
+    /** {@return the directory, which exists only if there has been a hand-off} */
     public Path directory() {
         return directory;
     }
 
     /**
-     * Opens what is there. If that fails, it may be tried again.
+     * Opens the existing store. May be retried after a failure.
      *
      * @throws ServiceException if it cannot be read
      */
     public void open() {
-        isRead = false;
-        Stave unused = attempt(this::store);
+        isLoaded = false;
+        Stave unused = translateErrors(this::store);
     }
 
     /** {@return whether {@link #open} has succeeded, or there was nothing to open} */
-    public boolean isRead() {
-        return isRead;
+    public boolean isLoaded() {
+        return isLoaded;
     }
 
-    /** {@return whether nothing is here that cannot be read, and that another node may have a copy of} */
-    public boolean isWhole() {
-        return isRead && !isDamaged;
+    /** {@return whether every item is readable; a peer may have a copy of one that is not} */
+    public boolean isIntact() {
+        return isLoaded && !isDamaged;
     }
 
-    /** The store. If it has stopped, it is opened again. */
+    /** Returns the store, reopening it if it has failed. */
     private synchronized Stave store() {
         Stave known = store;
         if (known != null && known.health().writable()) {
@@ -244,7 +242,7 @@ public final class HandOffStore implements AutoCloseable {
             throw e;
         }
         store = opened;
-        isRead = true;
+        isLoaded = true;
         return opened;
     }
 
@@ -252,7 +250,7 @@ public final class HandOffStore implements AutoCloseable {
         isDamaged = true;
     }
 
-    /** The next entry that can be read; null if there is none. */
+    /** The next readable entry, or null at the end. */
     private static @Nullable Entry next(Range.Cursor<Entry> entries, Runnable damaged) {
         while (true) {
             try {
@@ -269,7 +267,7 @@ public final class HandOffStore implements AutoCloseable {
         long unusedToo = bytes.addAndGet(change * (place.length + length));
     }
 
-    private static <T extends @Nullable Object> T attempt(Supplier<T> step) {
+    private static <T extends @Nullable Object> T translateErrors(Supplier<T> step) {
         try {
             return step.get();
         } catch (RuntimeException | OutOfMemoryError e) {
@@ -278,7 +276,7 @@ public final class HandOffStore implements AutoCloseable {
     }
 
     /**
-     * Keeps an item, unless a newer one of the same key waits; on the disk when this returns.
+     * Durably stores an item, unless a newer one is pending for its key.
      *
      * @throws ServiceException if there is no space
      */
@@ -287,17 +285,17 @@ public final class HandOffStore implements AutoCloseable {
     }
 
     /**
-     * Keeps a write that this node takes, which is the newest of its key whatever the clock says; likewise.
+     * Durably stores a write that this node accepts. It becomes the newest for its key, regardless of the clock.
      *
-     * @return what is kept
+     * @return the stored item
      */
-    public Item take(String node, HandOff write) {
+    public Item accept(String node, HandOff write) {
         return add(Item.of(node, write), true);
     }
 
     private Item add(Item given, boolean isNewest) {
-        byte[] place = given.place();
-        return attempt(() -> {
+        byte[] place = given.storageKey();
+        return translateErrors(() -> {
             while (true) {
                 Entry before = store().getEntry(place);
                 long last =
@@ -307,12 +305,11 @@ public final class HandOffStore implements AutoCloseable {
                 }
                 Item item = last < given.write().taken() ? given : given.at(last + 1);
                 byte[] value = item.encode();
-                if (item.refusal().isEmpty() && bytes.get() + place.length + value.length > mostBytes) {
+                if (item.refusal().isEmpty() && bytes.get() + place.length + value.length > maxBytes) {
                     throw new ServiceException(
                             Reason.DISK_FULL,
-                            "this node keeps " + mostBytes
-                                    + " bytes of writes for the cluster and takes no more before "
-                                    + "it reaches who leads; nothing was written");
+                            "this node's hand-off queue is full (" + maxBytes
+                                    + " bytes) until it reaches the leader; nothing was written");
                 }
                 long version = before == null ? Stave.NO_VERSION : before.version();
                 if (replace(place, version, value)) {
@@ -330,35 +327,40 @@ public final class HandOffStore implements AutoCloseable {
         try {
             return store().compareAndSet(place, version, value) != Stave.NO_VERSION;
         } catch (StoreFailedException e) {
-            // The disk may have the record though its force has failed, and then it is sent on later.
+            // The record may be on disk although the fsync failed, and would then be delivered later.
             throw new ServiceException(
                     Reason.OUTCOME_UNKNOWN,
-                    "this node's disk has failed during this write, which may take effect or not: " + e.getMessage(),
+                    "this node's disk has failed during this write, which may or may not take effect: "
+                            + e.getMessage(),
                     e);
         }
     }
 
-    /** {@return what waits for a key, or null} */
-    public @Nullable Item get(Key key) {
+    /** {@return the pending item for a key, or null} */
+    public @Nullable Item get(NamespacedKey key) {
         byte[] place = ByteBuffer.allocate(1 + key.stored().length)
                 .put(WAITING)
                 .put(key.stored())
                 .array();
-        byte[] found = waiting.get() == 0 ? null : attempt(() -> store().get(place));
+        byte[] found = waiting.get() == 0 ? null : translateErrors(() -> store().get(place));
         return found == null ? null : Item.decode(found);
     }
 
-    /** {@return some of what waits, in the order of the keys, behind that of another one if there is one} */
+    /** {@return a page of pending items in key order, starting after {@code after} if it is given} */
     public List<Item> waiting(@Nullable Item after, int limit) {
-        return waiting.get() == 0 ? List.of() : attempt(() -> page(store(), WAITING, after, limit, this::damaged));
+        return waiting.get() == 0
+                ? List.of()
+                : translateErrors(() -> page(store(), WAITING, after, limit, this::damaged));
     }
 
-    /** {@return some of those that were not applied, behind another one if there is one} */
+    /** {@return a page of rejected items, starting after {@code after} if it is given} */
     public List<Item> refused(@Nullable Item after, int limit) {
-        return refused.get() == 0 ? List.of() : attempt(() -> page(store(), REFUSED, after, limit, this::damaged));
+        return refused.get() == 0
+                ? List.of()
+                : translateErrors(() -> page(store(), REFUSED, after, limit, this::damaged));
     }
 
-    /** {@return the one with this {@link Item#id} that was not applied, or null} */
+    /** {@return the rejected item with this {@link Item#id}, or null} */
     public @Nullable Item refused(String id) {
         if (refused.get() == 0 || !id.matches("[0-9a-f]{" + 2 * Long.BYTES + "}")) {
             return null;
@@ -368,7 +370,7 @@ public final class HandOffStore implements AutoCloseable {
                 .put(Item.PREFIX)
                 .put(HexFormat.of().parseHex(id))
                 .array();
-        byte[] found = attempt(() -> store().get(place));
+        byte[] found = translateErrors(() -> store().get(place));
         return found == null ? null : Item.decode(found);
     }
 
@@ -376,7 +378,7 @@ public final class HandOffStore implements AutoCloseable {
         Range range = store.prefix(new byte[] {kind});
         List<Item> items = new ArrayList<>();
         long length = 0;
-        try (Range.Cursor<Entry> entries = (after == null ? range : range.after(after.place())).entries()) {
+        try (Range.Cursor<Entry> entries = (after == null ? range : range.after(after.storageKey())).entries()) {
             while (length < PAGE_BYTES && items.size() < limit) {
                 Entry entry = next(entries, damaged);
                 if (entry == null) {
@@ -389,7 +391,9 @@ public final class HandOffStore implements AutoCloseable {
         return items;
     }
 
-    /** Reads the first of all in a directory, whoever may use it: those that were not applied, then those that wait. */
+    /**
+     * Reads up to {@code limit} items from a directory that may be in use: first the rejected ones, then the pending.
+     */
     public static List<Item> read(Path directory, int limit) {
         try (StaveReader store = Stave.openReadOnly(directory)) {
             List<Item> items = page(store, REFUSED, null, limit, () -> {});
@@ -399,9 +403,9 @@ public final class HandOffStore implements AutoCloseable {
     }
 
     /**
-     * Keeps an item no longer as one that waits, but with the reason why it was not applied.
+     * Moves a pending item to the rejected ones.
      *
-     * @return false if another one has taken its place, so that it does not matter any more
+     * @return false if a newer item has replaced it, so that the rejection is irrelevant
      */
     public boolean refuse(Item item, String why) {
         Item waits = get(item.write().key());
@@ -413,21 +417,21 @@ public final class HandOffStore implements AutoCloseable {
         return matters;
     }
 
-    /** {@return some of what was done with copies of another node's writes, behind another one if there is one} */
+    /** {@return a page of done markers, starting after {@code after} if it is given} */
     public List<Item> done(@Nullable Item after, int limit) {
-        return done.get() == 0 ? List.of() : attempt(() -> page(store(), DONE, after, limit, this::damaged));
+        return done.get() == 0 ? List.of() : translateErrors(() -> page(store(), DONE, after, limit, this::damaged));
     }
 
-    /** Keeps of an item only that it is done, for the node that has taken it may be down and bring it again. */
+    /** Replaces an item with a done marker, because its originating node may be down and deliver it again later. */
     public void finish(Item item) {
         add(item.done());
         remove(item);
     }
 
-    /** Forgets an item, unless another one has taken its place. */
+    /** Removes an item, unless a newer one has replaced it. */
     public void remove(Item item) {
-        byte[] place = item.place();
-        boolean unused = attempt(() -> {
+        byte[] place = item.storageKey();
+        boolean unused = translateErrors(() -> {
             Entry known = store().getEntry(place);
             if (known == null || !Item.decode(known.value()).id().equals(item.id())) {
                 return false;
@@ -440,17 +444,15 @@ public final class HandOffStore implements AutoCloseable {
         });
     }
 
-    /** {@return how many wait} */
     public int waitingCount() {
         return waiting.get();
     }
 
-    /** {@return how many were done that another node has taken} */
+    /** {@return the number of done markers for other nodes' hand-offs} */
     public int doneCount() {
         return done.get();
     }
 
-    /** {@return how many were not applied} */
     public int refusedCount() {
         return refused.get();
     }
@@ -468,7 +470,7 @@ public final class HandOffStore implements AutoCloseable {
             try {
                 known.close();
             } catch (StaveException e) {
-                // It is closed nevertheless.
+                // It is closed regardless.
             }
         }
     }

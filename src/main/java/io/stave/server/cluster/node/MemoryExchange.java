@@ -47,6 +47,7 @@ public record MemoryExchange(@Nullable Known sender, Known receiver, String rece
         Fields.struct(fields, "logs")
                 .getFieldsMap()
                 .forEach((name, last) -> logs.put(name, (long) last.getNumberValue()));
-        return new Known(Run.parse(String.valueOf(Fields.number(fields, "run")), Fields.text(fields, "ids")), logs);
+        return new Known(
+                StartHistory.parse(String.valueOf(Fields.number(fields, "run")), Fields.text(fields, "ids")), logs);
     }
 }

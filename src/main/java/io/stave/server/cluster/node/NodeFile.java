@@ -14,38 +14,37 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a node is in its cluster, in the file {@code node} beside its log and data: lines as {@link Properties} have
- * them.
+ * A node's identity and membership state, stored in {@link Properties} format in the file {@code node} of its cluster
+ * directory.
  *
- * @param self its name: {@code host:port:incarnation}. Whoever joins gets another incarnation, so that a node that has
- *     lost its disk does not vote in the name of the one that it was
- * @param members whom it knows
- * @param replaced the member that is to leave when this one is in; empty if none
- * @param state how far it has come
- * @param epochs how the cluster has gone on without nodes that were lost
+ * @param self its id, {@code host:port:incarnation}. Every join picks a new incarnation, so that a node that has lost
+ *     its disk cannot vote under its former id
+ * @param members the members it knows
+ * @param replaced the member to remove once this node has joined; empty if none
+ * @param epochs the history of recoveries
  */
 public record NodeFile(PeerId self, List<PeerId> members, String replaced, State state, Epochs epochs) {
 
-    /** From the first start to the last. */
+    /** A node's membership lifecycle. */
     public enum State {
         JOINING,
         MEMBER,
         REMOVED,
-        /** The cluster has gone on without it. */
+        /** Dropped by a recovery. */
         LEFT_BEHIND;
 
-        /** Whether the node never takes part again. */
+        /** Whether the node is permanently out of the cluster. */
         public boolean isOut() {
             return this == REMOVED || this == LEFT_BEHIND;
         }
 
-        /** Why it does not, and what to do. */
+        /** Why the node is out, and what to do about it. */
         public String reason() {
             return (this == LEFT_BEHIND
-                            ? "the cluster has gone on without this node, which was lost or could not be reached, by "
+                            ? "the cluster was recovered without this node, which was lost or unreachable during "
                                     + "'stave cluster recover'; this node"
                             : "this node was removed from the cluster and")
-                    + " serves nobody any more. To have this machine join again, end the server and start it with --join "
+                    + " no longer serves requests. To rejoin from this machine, stop the server and start it with --join "
                     + "and an empty --data";
         }
     }
@@ -55,17 +54,17 @@ public record NodeFile(PeerId self, List<PeerId> members, String replaced, State
     }
 
     static {
-        // The engine reads this with its first class, which is needed here. It would keep the memory of up to 256 long
-        // messages for each of its threads.
+        // JRaft reads this when its first class loads, which happens here. By default it would pool up to 256 large
+        // message buffers per thread.
         System.setProperty("jraft.max_collector_size_per_thread", "0");
     }
 
     private static final String NAME = "node";
-    private static final String FORM = "1";
-    private static final int MOST_PORT = 65_535;
+    private static final String FORMAT = "1";
+    private static final int MAX_PORT = 65_535;
 
     /**
-     * Reads the file of a directory; null if there is none, for the node is in no cluster.
+     * Reads the node file in a directory; returns null if there is none, so that the node is in no cluster.
      *
      * @throws IOException if it cannot be read
      */
@@ -78,7 +77,7 @@ public record NodeFile(PeerId self, List<PeerId> members, String replaced, State
         try (Reader reader = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
             lines.load(reader);
             PeerId self = peer(lines.getProperty("name", ""));
-            if (FORM.equals(lines.getProperty("form")) && self != null) {
+            if (FORMAT.equals(lines.getProperty("form")) && self != null) {
                 return new NodeFile(
                         self,
                         peers(Arrays.asList(lines.getProperty("members", "").split(","))),
@@ -87,14 +86,14 @@ public record NodeFile(PeerId self, List<PeerId> members, String replaced, State
                         epochs(lines));
             }
         } catch (IllegalArgumentException e) {
-            // Another state, or no number.
+            // An unknown state or a malformed number; reported below.
         }
-        throw new IOException(file + " is damaged, or of a newer release");
+        throw new IOException(file + " is damaged, or was written by a newer release");
     }
 
     private static Epochs epochs(Properties lines) {
         String last = lines.getProperty("epoch", "0");
-        // Earlier releases write the last one alone.
+        // Earlier releases write only the last epoch.
         return last.equals("0")
                 ? Epochs.NONE
                 : Epochs.decode(
@@ -102,15 +101,15 @@ public record NodeFile(PeerId self, List<PeerId> members, String replaced, State
                         Long.parseLong(lines.getProperty("led", last)));
     }
 
-    /** Reads {@code host:port}, or the name of a node; null if it is neither. */
+    /** Parses {@code host:port} or a node id; null if it is neither. */
     static @Nullable PeerId peer(String name) {
         return PeerId.parsePeer(name);
     }
 
-    /** Reads {@code host:port}; null if it is none. */
+    /** Parses {@code host:port}; null if malformed. */
     public static @Nullable PeerId address(String address) {
         PeerId peer = address.matches("\\S+") ? peer(address) : null;
-        return peer == null || peer.getPort() < 1 || peer.getPort() > MOST_PORT || peer.getIdx() != 0 ? null : peer;
+        return peer == null || peer.getPort() < 1 || peer.getPort() > MAX_PORT || peer.getIdx() != 0 ? null : peer;
     }
 
     public static List<PeerId> peers(List<String> names) {
@@ -124,7 +123,7 @@ public record NodeFile(PeerId self, List<PeerId> members, String replaced, State
         return peers.stream().map(PeerId::toString).toList();
     }
 
-    /** The number of the present epoch; 0 if the cluster never had to go on without nodes. */
+    /** The current epoch; 0 if there has never been a recovery. */
     public long epoch() {
         return epochs.number();
     }
@@ -137,9 +136,9 @@ public record NodeFile(PeerId self, List<PeerId> members, String replaced, State
         return new NodeFile(self, known, replaced, state, now);
     }
 
-    /** Writes the file in one step. */
+    /** Writes the file atomically. */
     public void write(Path directory) throws IOException {
-        String text = "form = " + FORM + "\nname = " + self + "\nmembers = "
+        String text = "form = " + FORMAT + "\nname = " + self + "\nmembers = "
                 + members.stream().map(PeerId::toString).collect(Collectors.joining(",")) + "\nreplaces = " + replaced
                 + "\nstate = " + state + "\n"
                 + (epoch() == 0

@@ -14,41 +14,41 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * What this node remembers of the others, and they of it: when each was started last, and how far its logs were. A node
- * whose directory was put back to an older copy, or whose disk has dropped what it had confirmed, would vote for a
- * leader without acknowledged writes. So nodes tell each other what they remember before they exchange votes, and who
- * has forgotten something takes no part any more.
+ * Detects nodes that have lost state, by having each node remember its peers' last start and log positions. A node that
+ * was restored from an older copy, or whose disk dropped synced writes, could help elect a leader that lacks
+ * acknowledged writes. So nodes compare what they remember before they exchange votes, and one that has lost state
+ * stops participating.
  */
 public final class PeerMemory {
 
     private static final String FILE = "peers";
 
-    /** Starts are noted at once, how far logs are after so long. */
-    private static final long NOTED_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** How often log positions are saved. A peer's restart is saved at once. */
+    private static final long SAVE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * How far the log of one of this node's replicas is.
+     * The log position of one local replica.
      *
-     * @param applied the last entry that is on the disk for good; a leader may still replace those behind it
-     * @param last entry that is there; 0 if the log is not open
+     * @param applied the last entry that is durable and final; a leader may still overwrite later ones
+     * @param last the last entry present; 0 if the log is not open
      */
     public record Log(long applied, long last) {}
 
     /**
-     * What is known of a node.
+     * What is known about a node.
      *
-     * @param logs the last entries that it has said to have on its disk for good, by the names of its replicas
+     * @param logs the last index that it reported as durable and final, by replica id
      */
-    record Known(Run run, Map<String, Long> logs) {
+    record Known(StartHistory run, Map<String, Long> logs) {
 
-        static final Known NOTHING = new Known(Run.NONE, Map.of());
+        static final Known NOTHING = new Known(StartHistory.NONE, Map.of());
 
-        /** What it says now, without what it says less; who has forgotten something changes nothing. */
+        /** Merges in a new report. Positions never go back, and a report from a node that has lost state is ignored. */
         Known with(Known now) {
-            if (now.run.hasForgotten(run)) {
+            if (now.run.isMissing(run)) {
                 return this;
             }
-            Map<String, Long> latest = new HashMap<>(now.logs); // without replicas that it does not have any more
+            Map<String, Long> latest = new HashMap<>(now.logs); // drops the replicas it no longer has
             latest.replaceAll((name, last) -> Math.max(last, logs.getOrDefault(name, 0L)));
             return new Known(now.run, latest);
         }
@@ -56,21 +56,21 @@ public final class PeerMemory {
 
     private final Path file;
     private final String self;
-    private final Run run;
+    private final StartHistory run;
     private final Supplier<Map<String, Log>> logs;
 
     // Guarded by this.
     private final Map<String, Known> nodes = new TreeMap<>();
-    private long noted = System.nanoTime();
+    private long lastSaved = System.nanoTime();
 
     /**
-     * Reads what was remembered before the start.
+     * Loads the saved memory.
      *
-     * @param self the name of this node
-     * @param run its start
-     * @param logs those of this node, by the names of its replicas
+     * @param self this node's id
+     * @param run this node's start history
+     * @param logs this node's log positions, by replica id
      */
-    public PeerMemory(Path root, String self, Run run, Supplier<Map<String, Log>> logs) throws IOException {
+    public PeerMemory(Path root, String self, StartHistory run, Supplier<Map<String, Log>> logs) throws IOException {
         this.file = root.resolve(FILE);
         this.self = self;
         this.run = run;
@@ -88,7 +88,7 @@ public final class PeerMemory {
             for (int i = 2; i + 1 < words.length; i += 2) {
                 logs.put(words[i], Long.parseLong(words[i + 1]));
             }
-            return new Known(Run.parse(words[0], words[1]), logs);
+            return new Known(StartHistory.parse(words[0], words[1]), logs);
         } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
             throw new IOException(file + " is damaged", e);
         }
@@ -104,7 +104,7 @@ public final class PeerMemory {
     }
 
     /** What this node tells a peer about itself, and what it remembers of that peer. */
-    public MemoryExchange tell(String name) {
+    public MemoryExchange messageFor(String name) {
         Known known;
         synchronized (this) {
             known = nodes.getOrDefault(name, Known.NOTHING);
@@ -115,42 +115,43 @@ public final class PeerMemory {
     }
 
     /**
-     * Takes note of what another node says of itself; that is on the disk when this returns.
+     * Records a peer's report about itself. A new start of that peer is durable on return.
      *
-     * @return as {@link #forgotten}
+     * @return the same as {@link #detectLostState}
      */
-    public String hear(String name, MemoryExchange said) {
+    public String receive(String name, MemoryExchange said) {
         if (said.sender() != null) {
-            note(name, said.sender());
+            remember(name, said.sender());
         }
-        return forgotten(name, said);
+        return detectLostState(name, said);
     }
 
-    /** What this node has forgotten, by what another one remembers; empty if nothing. */
-    public String forgotten(String name, MemoryExchange said) {
+    /** Describes the state that this node has lost, according to a peer's memory; empty if none. */
+    public String detectLostState(String name, MemoryExchange said) {
         if (!said.receiverName().equals(self)) {
             return "";
         }
         Known remembered = said.receiver();
-        if (run.hasForgotten(remembered.run)) {
-            return "its directory is an older copy: " + name + " remembers a start of this node that it does not know";
+        if (run.isMissing(remembered.run)) {
+            return "its directory is an older copy: " + name
+                    + " remembers a start of this node that the directory has no record of";
         }
         Map<String, Log> own = logs.get();
         for (Map.Entry<String, Long> confirmed : remembered.logs.entrySet()) {
             Log log = own.get(confirmed.getKey());
             if (log != null && log.last() > 0 && log.last() < confirmed.getValue()) {
                 return "its disk has lost entries that it had confirmed: " + name + " remembers entry "
-                        + confirmed.getValue() + " of the log, and the last one here is " + log.last();
+                        + confirmed.getValue() + " of the log, but the last one here is " + log.last();
             }
         }
         return "";
     }
 
-    private synchronized void note(String name, Known said) {
+    private synchronized void remember(String name, Known said) {
         Known before = nodes.getOrDefault(name, Known.NOTHING);
         Known now = before.with(said);
         nodes.put(name, now);
-        if (!now.run.equals(before.run) || !now.equals(before) && System.nanoTime() - noted > NOTED_NANOS) {
+        if (!now.run.equals(before.run) || !now.equals(before) && System.nanoTime() - lastSaved > SAVE_INTERVAL_NANOS) {
             StringBuilder lines = new StringBuilder();
             nodes.forEach((node, known) -> lines.append(node.replace(":", "\\:"))
                     .append(" = ")
@@ -161,12 +162,12 @@ public final class PeerMemory {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            noted = System.nanoTime();
+            lastSaved = System.nanoTime();
         }
     }
 
-    /** Forgets nodes that are no members any more. */
-    synchronized void keep(Collection<String> members) {
+    /** Forgets the nodes that are no longer members. */
+    synchronized void retainMembers(Collection<String> members) {
         nodes.keySet().retainAll(members);
     }
 }

@@ -13,11 +13,12 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Where this node's replicas of shards lie: each has a directory, which is there whole or not at all. It says by what
- * name the others in the group know the replica.
+ * Manages the directories of this node's shard replicas. Each is created atomically and records the replica's peer id
+ * in its group.
  *
- * <p>What is given up leaves an empty directory behind. Such a replica must not be made again from its parent's data:
- * it would have forgotten what it agreed to, and could elect a leader with others that have missed as much.
+ * <p>A deleted replica leaves an empty directory as a tombstone, because it must not be recreated from its parent
+ * shard's data. It would have forgotten its votes and entries, and could elect a leader together with equally stale
+ * peers.
  */
 public final class ShardDirectories {
 
@@ -25,15 +26,11 @@ public final class ShardDirectories {
 
     private static final String NAME = "name";
     private static final String NEW = ".new";
-    private static final String GIVEN_UP = ".gone";
+    private static final String TOMBSTONE_SUFFIX = ".gone";
 
     private final Path all;
 
-    /**
-     * Creates it.
-     *
-     * @param root the directory of this node's part of the cluster
-     */
+    /** Manages the shards below {@code root}, the node's cluster directory. */
     public ShardDirectories(Path root) {
         this.all = root.resolve("shards");
     }
@@ -42,11 +39,11 @@ public final class ShardDirectories {
         return all.resolve(Integer.toString(number));
     }
 
-    private Path givenUp(int number) {
-        return all.resolve(number + GIVEN_UP);
+    private Path tombstone(int number) {
+        return all.resolve(number + TOMBSTONE_SUFFIX);
     }
 
-    /** The names of the replicas that are here. Deletes what a crash has left. */
+    /** Returns the peer ids of the local replicas, by shard. Deletes leftovers of a crash. */
     public Map<Integer, PeerId> find() {
         Map<Integer, PeerId> names = new HashMap<>();
         if (Files.exists(all)) {
@@ -55,7 +52,7 @@ public final class ShardDirectories {
                     find(one, names);
                 }
             } catch (IOException e) {
-                LOG.log(Level.ERROR, "the shards of this node cannot be found: " + e);
+                LOG.log(Level.ERROR, "cannot list the shards of this node: " + e);
             }
         }
         return names;
@@ -66,13 +63,13 @@ public final class ShardDirectories {
         try {
             if (file.endsWith(NEW)) {
                 Directories.delete(one);
-            } else if (file.endsWith(GIVEN_UP)) {
+            } else if (file.endsWith(TOMBSTONE_SUFFIX)) {
                 Directories.empty(one);
             } else {
                 names.put(Integer.parseInt(file), name(one));
             }
         } catch (IOException | NumberFormatException e) {
-            LOG.log(Level.ERROR, one + " is no replica of a shard: " + e);
+            LOG.log(Level.ERROR, one + " is not a shard replica: " + e);
         }
     }
 
@@ -80,13 +77,13 @@ public final class ShardDirectories {
         return PeerId.parsePeer(Files.readString(replica.resolve(NAME)));
     }
 
-    /** Whether there has never been a replica of a shard here. */
-    public boolean isUnknown(int number) {
-        return !Files.exists(of(number)) && !Files.exists(givenUp(number));
+    /** Whether this node has never had a replica of the shard. */
+    public boolean neverExisted(int number) {
+        return !Files.exists(of(number)) && !Files.exists(tombstone(number));
     }
 
-    /** Makes a directory for a replica, which counts from {@link #end} on. */
-    public Path begin(int number, PeerId name) throws IOException {
+    /** Creates a staging directory for a replica, which exists only after {@link #commit}. */
+    public Path stage(int number, PeerId name) throws IOException {
         Path next = all.resolve(number + NEW);
         Directories.delete(next);
         Path made = DurableFiles.createDirectories(next);
@@ -94,14 +91,14 @@ public final class ShardDirectories {
         return made;
     }
 
-    public void end(int number, Path next) throws IOException {
+    public void commit(int number, Path next) throws IOException {
         DurableFiles.rename(next, of(number));
     }
 
-    /** Deletes a replica, if it is there. */
-    public void giveUp(int number) throws IOException {
+    /** Deletes a replica if it exists, leaving a tombstone. */
+    public void delete(int number) throws IOException {
         if (Files.exists(of(number))) {
-            Path gone = givenUp(number);
+            Path gone = tombstone(number);
             Directories.delete(gone);
             DurableFiles.rename(of(number), gone);
             Directories.empty(gone);

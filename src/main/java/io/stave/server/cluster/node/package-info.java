@@ -1,4 +1,7 @@
-/** Who a node is, and what it and the others remember of that: {@link io.stave.server.cluster.node.NodeFile}. */
+/**
+ * A node's persistent state outside Raft: its identity ({@link io.stave.server.cluster.node.NodeFile}), what it
+ * remembers of its peers, and its hand-offs.
+ */
 @NullMarked
 package io.stave.server.cluster.node;
 

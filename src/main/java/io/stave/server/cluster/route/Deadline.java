@@ -1,34 +1,34 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.machine.NodeHost;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Until when a request may be tried again. The {@link Router} sets it once, for all that is done for the request:
- * finding the shard, waiting for a leader, and asking one node after the other.
+ * The time until which a request may be retried. The {@link Router} sets it once for the whole request: finding the
+ * shard, waiting for a leader, and trying successive nodes.
  *
- * @param nanos as {@link Machine#nanos} has it
+ * @param nanos a value of {@link NodeHost#nanos}
  */
-record Deadline(Machine machine, long nanos) {
+record Deadline(NodeHost machine, long nanos) {
 
-    private static final int PATIENCE_MILLIS = 10_000;
+    private static final int REQUEST_TIMEOUT_MILLIS = 10_000;
 
-    /** Elections and restarts take some seconds. */
-    static Deadline ofRequest(Machine machine) {
-        return in(PATIENCE_MILLIS, machine);
+    /** The default deadline, which outlasts an election or a restart. */
+    static Deadline ofRequest(NodeHost machine) {
+        return in(REQUEST_TIMEOUT_MILLIS, machine);
     }
 
-    static Deadline in(long millis, Machine machine) {
+    static Deadline in(long millis, NodeHost machine) {
         return new Deadline(machine, machine.nanos() + TimeUnit.MILLISECONDS.toNanos(millis));
     }
 
-    /** This one, or one in so many milliseconds if that is earlier. */
+    /** The earlier of this deadline and {@code millis} from now. */
     Deadline within(long millis) {
         Deadline other = in(millis, machine);
         return other.nanos - nanos < 0 ? other : this;
     }
 
-    boolean isOver() {
+    boolean isExpired() {
         return machine.nanos() - nanos > 0;
     }
 }

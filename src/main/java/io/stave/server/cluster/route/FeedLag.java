@@ -1,6 +1,6 @@
 package io.stave.server.cluster.route;
 
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.route.ShardMap.Part;
 import java.util.Map;
 import java.util.Set;
@@ -11,16 +11,16 @@ import java.util.concurrent.TimeUnit;
 final class FeedLag {
 
     private final ShardSource shards;
-    private final Machine machine;
+    private final NodeHost machine;
     private final long created;
 
-    /** By shard number, the start of the last catch-up that the shard's leader confirmed, in {@link Machine#nanos}. */
+    /** By shard number, the start of the last catch-up that the shard's leader confirmed, in {@link NodeHost#nanos}. */
     private final Map<Integer, Long> confirmed = new ConcurrentHashMap<>();
 
     /** The shards whose leader did not confirm the last catch-up in time, and has not confirmed one since. */
     private final Set<Integer> lagging = ConcurrentHashMap.newKeySet();
 
-    FeedLag(ShardSource shards, Machine machine) {
+    FeedLag(ShardSource shards, NodeHost machine) {
         this.shards = shards;
         this.machine = machine;
         this.created = machine.nanos();

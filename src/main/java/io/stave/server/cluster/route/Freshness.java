@@ -2,9 +2,9 @@ package io.stave.server.cluster.route;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.group.ClusterClock;
-import io.stave.server.cluster.group.Member;
 import io.stave.server.cluster.group.NodeContext;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.group.RaftMember;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.replica.Replica;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ServiceException;
@@ -18,41 +18,37 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Whether the replicas of a group have all that was acknowledged: the one on this node, and those of the others. */
+/**
+ * Checks whether a group's replicas, local or remote, have applied all acknowledged writes, and tracks the local
+ * replica's lag.
+ */
 public final class Freshness {
 
-    private static final int PATIENCE_SECONDS = 10;
+    private static final int CONFIRM_TIMEOUT_SECONDS = 10;
 
-    /** By so much the time of day may be wrong that the log's time stands for, and this node's own. */
-    private static final int TIME_OF_DAY_DIFFERS_MILLIS = 500;
+    /** The combined error of the log's wall-clock offset and this node's clock. */
+    private static final int MAX_CLOCK_ERROR_MILLIS = 500;
 
-    /** After so long without all that was acknowledged a node says that it is not ready: it asks once a second. */
-    private static final long UNREADABLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** A node that has not caught up for this long reports that it is not ready. It checks once per second. */
+    private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final long LAG_WANTED_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long LAG_PROBE_WINDOW_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Then this part of the node was up to date, as {@link Machine#nanos} has it. */
-    private record Current(Member member, long nanos) {}
+    /** The time, in {@link NodeHost#nanos}, as of which a member was up to date. */
+    private record CaughtUp(RaftMember member, long nanos) {}
 
     private final ShardClient client;
-    private final Machine machine;
+    private final NodeHost machine;
     private final ClusterClock clock;
-    private final Supplier<Member> member;
+    private final Supplier<RaftMember> member;
 
-    /** When somebody last wanted to know {@link #lag}. */
+    /** When {@link #lag} was last called. */
     private volatile long asked;
 
-    /** When this node last had all that was acknowledged; null if nobody knows. */
-    private volatile @Nullable Current last;
+    /** The last successful catch-up; null if there has been none. */
+    private volatile @Nullable CaughtUp last;
 
-    /**
-     * Creates it.
-     *
-     * @param client asks other nodes about the group
-     * @param node what all groups on this node share
-     * @param member this node's part of the group
-     */
-    public Freshness(ShardClient client, NodeContext node, Supplier<Member> member) {
+    public Freshness(ShardClient client, NodeContext node, Supplier<RaftMember> member) {
         this.client = client;
         this.machine = node.machine();
         this.clock = node.clock();
@@ -62,72 +58,72 @@ public final class Freshness {
 
     /** Completes with the local replica once it has every write that was acknowledged before this call. */
     CompletableFuture<Attempt<Replica>> catchUp() {
-        Member here = member.get();
+        RaftMember here = member.get();
         long asked = machine.nanos();
         return here.upToDate().handle((replica, failure) -> {
             if (failure != null) {
                 return Attempt.retry();
             }
-            last = new Current(here, asked);
+            last = new CaughtUp(here, asked);
             return Attempt.done(replica);
         });
     }
 
-    /** For how many milliseconds this node may have missed writes. */
+    /** An upper bound on the local replica's staleness, in milliseconds. */
     public long lag() {
         asked = machine.nanos();
-        Member here = member.get();
-        Current known = last;
+        RaftMember here = member.get();
+        CaughtUp known = last;
         return known != null && known.member == here
                 ? TimeUnit.NANOSECONDS.toMillis(machine.nanos() - known.nanos)
                 : sinceLastEntry(here);
     }
 
-    /** By the time of day, for the log's own time stands still while a node is off, and while writes take long. */
-    private long sinceLastEntry(Member here) {
+    /** Uses the wall clock, because log time stands still while a node is down and while writes are slow. */
+    private long sinceLastEntry(RaftMember here) {
         Replica replica = here.replica();
-        long age = clock.millis() - replica.state().timeOfDay(replica.time()) + TIME_OF_DAY_DIFFERS_MILLIS;
-        return Math.max(age, here.behindMillis());
+        long age = clock.millis() - replica.state().timeOfDay(replica.time()) + MAX_CLOCK_ERROR_MILLIS;
+        return Math.max(age, here.lagMillis());
     }
 
-    /** Whether this node's part has had all that was acknowledged, at any time since it was started. */
-    boolean hasBeenCurrent(Member here) {
-        Current known = last;
+    /** Whether this member has caught up at least once since it started. */
+    boolean hasCaughtUp(RaftMember here) {
+        CaughtUp known = last;
         return known != null && known.member == here;
     }
 
     /**
-     * Asks whether something is missing; to be called now and then, for nobody else may ask.
+     * Refreshes the lag. Called periodically, since there may be no reads that do.
      *
-     * @param always whether to ask though nobody has wanted to know {@link #lag} lately
+     * @param always whether to check even if {@link #lag} has not been called recently
      */
     void checkLag(boolean always) {
-        if (!always && machine.nanos() - asked > LAG_WANTED_NANOS) {
+        if (!always && machine.nanos() - asked > LAG_PROBE_WINDOW_NANOS) {
             return;
         }
         try {
             var unused = catchUp();
         } catch (ServiceException e) {
-            // This node was removed or stopped, and answers nobody.
+            // This node was removed or stopped.
         }
     }
 
-    /** Whether this node has not had all that was acknowledged for so long that it should not be relied on. */
-    boolean isOld() {
-        Current known = last;
-        return known != null && machine.nanos() - known.nanos > UNREADABLE_NANOS;
+    /** Whether the last catch-up is so long ago that this node should not be relied on. */
+    boolean isStale() {
+        CaughtUp known = last;
+        return known != null && machine.nanos() - known.nanos > STALE_NANOS;
     }
 
     /**
-     * Completes when all members have what was acknowledged before the call; fails with {@link Reason#OUTCOME_UNKNOWN}
-     * if one does not say so in time.
+     * Completes when all members have applied every write acknowledged before the call. Fails with
+     * {@link Reason#OUTCOME_UNKNOWN} if one does not confirm that in time.
      */
-    public CompletableFuture<@Nullable Void> everywhere() {
+    public CompletableFuture<@Nullable Void> awaitAllReplicas() {
         Map<PeerId, CompletableFuture<Boolean>> members;
         try {
-            members = confirmations(PATIENCE_SECONDS * 1_000L);
+            members = confirmations(CONFIRM_TIMEOUT_SECONDS * 1_000L);
         } catch (ServiceException e) {
-            // This node has left the group since the write, which must not look as if it had to be sent to another.
+            // This node has left the group since the write. Do not report MOVED, or the write would be sent again.
             return CompletableFuture.failedFuture(new ServiceException(
                     Reason.OUTCOME_UNKNOWN, "written, but not all replicas have confirmed it: " + e.getMessage()));
         }
@@ -146,8 +142,8 @@ public final class Freshness {
     }
 
     /**
-     * Completes with how many members have what was acknowledged before the call: when there are as many as wanted, or
-     * no more can come, or the time is up.
+     * Completes with the number of members that have every write acknowledged before the call, as soon as
+     * {@code wanted} do, all have finished, or the timeout passes.
      */
     CompletableFuture<Integer> confirmed(int wanted, long millis) {
         Map<PeerId, CompletableFuture<Boolean>> members = confirmations(millis);
@@ -162,13 +158,13 @@ public final class Freshness {
         Runnable end = () -> enough.complete(count.get());
         var unused = CompletableFuture.allOf(members.values().toArray(CompletableFuture<?>[]::new))
                 .thenRun(end);
-        machine.after(millis, end);
+        machine.schedule(millis, end);
         return enough;
     }
 
-    /** Asks each member, until it has all that was acknowledged before the call; false if the time is up before. */
+    /** Polls each member until it has every write acknowledged before the call; false on timeout. */
     private Map<PeerId, CompletableFuture<Boolean>> confirmations(long millis) {
-        Member here = member.get();
+        RaftMember here = member.get();
         Deadline deadline = Deadline.in(millis, machine);
         Map<PeerId, CompletableFuture<Boolean>> members = new HashMap<>();
         for (PeerId peer : here.members()) {
@@ -177,7 +173,7 @@ public final class Freshness {
                     : () -> client.isUpToDate(peer).thenApply(is -> is ? Attempt.done(peer) : Attempt.retry());
             members.put(
                     peer,
-                    Retry.until(deadline, question, () -> new ServiceException(Reason.OUTCOME_UNKNOWN, "not in time"))
+                    Retry.until(deadline, question, () -> new ServiceException(Reason.OUTCOME_UNKNOWN, "timed out"))
                             .handle((reply, failure) -> failure == null));
         }
         return members;

@@ -5,19 +5,19 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.stave.server.cluster.group.ClusterClock;
-import io.stave.server.cluster.group.Contact;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.group.GroupReachability;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.group.Proposal;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.replica.codec.OutcomeCodec;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Attempt;
+import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Times;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import java.io.DataInputStream;
@@ -35,12 +35,12 @@ import org.jspecify.annotations.Nullable;
  * Sends writes to the leader of a Raft group, which may be this node, and retries while there is none.
  *
  * <pre>
- * ReplicatedStore - Router - LocalShard or RemoteShard
- *   LeaderClient                      admits, encodes and retries
- *     [ShardClient - Network - Listener - ShardService]   if another node is the leader
- *       LeaderService - Member - Appender                 checks, stamps and proposes
- *         RaftLog                     synced on a majority of the members
- *           ReplicaMachine - Replica  applies the entry and completes the Proposal
+ * ClusterService - Router - LocalShard or RemoteShard
+ *   LeaderClient                           admits, encodes and retries
+ *     [ShardClient - Network - PeerServer - ShardService]   if another node is the leader
+ *       LeaderService - RaftMember - Appender               checks, stamps and proposes
+ *         RaftLog                          synced on a majority of the members
+ *           ReplicaStateMachine - Replica  applies the entry and completes the Proposal
  * </pre>
  *
  * <p>One {@link Attempt} comes back up the same way. {@link Retry} turns it into the outcome, an error or another
@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaderClient {
 
-    /** Longer entries would hold up other writes. Longer values are written in chunks. */
+    /** Larger entries would delay other writes. Larger values are written in chunks. */
     private static final int MAX_ENTRY_BYTES = 4 << 20;
 
     /** Limit on the bytes of pending transactions; the same as the memory allowed for requests. */
@@ -78,9 +78,9 @@ public final class LeaderClient {
 
     private final ShardClient client;
     private final NodeContext node;
-    private final Machine machine;
+    private final NodeHost machine;
     private final ClusterClock clock;
-    private final Contact contact;
+    private final GroupReachability contact;
     private final Supplier<@Nullable PeerId> leads;
     private final @Nullable LeaderService localService;
     private final AtomicLong pendingBytes = new AtomicLong();
@@ -113,7 +113,7 @@ public final class LeaderClient {
     CompletableFuture<Outcome> execute(Transaction transaction, Deadline deadline) {
         return admit(
                 transaction,
-                (entry, sent) -> transaction.mayBeRepeated()
+                (entry, sent) -> transaction.isIdempotent()
                         ? new IdempotentWrite(entry, sent, false).send(deadline)
                         : retry(deadline, () -> sendToLeader(entry, sent, ATTEMPT_TIMEOUT_MILLIS)));
     }
@@ -135,7 +135,7 @@ public final class LeaderClient {
         } catch (ServiceException e) {
             return CompletableFuture.failedFuture(e);
         }
-        byte[] entry = TransactionForm.encode(sent);
+        byte[] entry = TransactionCodec.encode(sent);
         ServiceException tooLong = tooLong(entry);
         if (tooLong != null) {
             return CompletableFuture.failedFuture(tooLong);
@@ -159,11 +159,11 @@ public final class LeaderClient {
 
     /** Rewrites a transaction for the feature version that every node supports. */
     private Transaction compatible(Transaction transaction) {
-        if (node.forms().has(Forms.HASHES)) {
+        if (node.forms().has(FeatureVersions.HASHES)) {
             return transaction;
         }
-        Transaction known = transaction.ofStrings();
-        return node.forms().has(Forms.LIFETIMES) ? known : known.at(new Times(clock.millis(), 0));
+        Transaction known = transaction.forStringOnlyNodes();
+        return node.forms().has(FeatureVersions.LIFETIMES) ? known : known.at(new ExpiryTimeBase(clock.millis(), 0));
     }
 
     /** {@return the error for an encoded transaction that is too long to send to a peer; null if it fits} */
@@ -172,14 +172,14 @@ public final class LeaderClient {
                 ? null
                 : new ServiceException(
                         Reason.VALUE_TOO_LONG,
-                        "a cluster takes at most " + MAX_ENTRY_BYTES + " bytes in one transaction, and this has "
+                        "a cluster takes at most " + MAX_ENTRY_BYTES + " bytes in one transaction, but this one has "
                                 + transaction.length + "; send less at a time");
     }
 
     /** Retries a request that needs a leader. Gives up sooner if the group has been unreachable for a while. */
     <T> CompletableFuture<T> retry(Deadline deadline, Supplier<CompletableFuture<Attempt<T>>> attempt) {
-        return Retry.until(deadline.within(contact.patienceMillis()), attempt, () -> {
-            contact.missed();
+        return Retry.until(deadline.within(contact.timeoutMillis()), attempt, () -> {
+            contact.onTimeout();
             return new ServiceException(Reason.UNAVAILABLE, problem() + "; nothing was written");
         });
     }
@@ -192,8 +192,8 @@ public final class LeaderClient {
         }
         CompletableFuture<Attempt<Outcome>> result;
         try {
-            result = localService != null && localService.isAt(leader)
-                    ? withTimeout(localService.take(entry, transaction), millis, MAX_EXTENSIONS)
+            result = localService != null && localService.isLocal(leader)
+                    ? withTimeout(localService.accept(entry, transaction), millis, MAX_EXTENSIONS)
                     : forward(leader.getEndpoint(), entry, transaction, millis);
         } catch (OutOfMemoryError e) { // The write may be in flight all the same.
             result = CompletableFuture.failedFuture(e);
@@ -205,7 +205,8 @@ public final class LeaderClient {
     private CompletableFuture<Attempt<Outcome>> withTimeout(
             CompletableFuture<Attempt<Outcome>> result, long millis, int extensions) {
         CompletableFuture<Attempt<Outcome>> limited = result.copy();
-        machine.limit(limited, millis, Attempt.failed(Proposal.unknown("no majority has confirmed it in time")));
+        machine.completeOnTimeout(
+                limited, millis, Attempt.failed(Proposal.unknown("no majority has confirmed it in time")));
         return limited.thenCompose(known -> !result.isDone() && extensions > 0 && client.isSending()
                 ? withTimeout(result, millis, extensions - 1)
                 : limited);
@@ -215,10 +216,10 @@ public final class LeaderClient {
             Endpoint leader, byte[] entry, Transaction transaction, long millis) {
         ByteString request = UnsafeByteOperations.unsafeWrap(entry);
         long sent = machine.nanos();
-        return client.ask(leader, ShardClient.WRITE, request, millis, !transaction.hasTimes())
+        return client.send(leader, ShardClient.WRITE, request, millis, !transaction.hasTimes())
                 .thenApply(LeaderClient::decode)
                 .exceptionallyCompose(failure -> {
-                    ByteString late = ShardClient.late(failure);
+                    ByteString late = ShardClient.lateReply(failure);
                     return late == null
                             ? CompletableFuture.failedFuture(failure)
                             : renew(transaction, decode(late), sent);
@@ -242,7 +243,7 @@ public final class LeaderClient {
                 Proposal.unknown(String.valueOf(ServiceException.cause(failure).getMessage())));
     }
 
-    /** Restarts the TTLs of a write that was sent at a time of {@link Machine#nanos}, and whose reply was delayed. */
+    /** Restarts the TTLs of a write that was sent at a time of {@link NodeHost#nanos}, and whose reply was delayed. */
     private CompletableFuture<Attempt<Outcome>> renew(Transaction transaction, Attempt<Outcome> late, long sent) {
         Renewal renewal = late instanceof Attempt.Done<Outcome> done ? Renewal.of(transaction, done.value()) : null;
         if (renewal == null) {
@@ -260,7 +261,7 @@ public final class LeaderClient {
         Transaction restart = renewal.transaction();
         CompletableFuture<Outcome> executed = retry(
                 Deadline.in(RENEWAL_MILLIS, machine),
-                () -> sendToLeader(TransactionForm.encode(restart), restart, ATTEMPT_TIMEOUT_MILLIS));
+                () -> sendToLeader(TransactionCodec.encode(restart), restart, ATTEMPT_TIMEOUT_MILLIS));
         return executed.thenCompose(renewed -> {
             if (renewed.applied()) {
                 return CompletableFuture.completedFuture(renewal.outcome(renewed.results()));
@@ -302,7 +303,7 @@ public final class LeaderClient {
                 } else if (reported == null) {
                     done.completeExceptionally(failure);
                 } else if (givesUp && left > 0) {
-                    machine.after(left, () -> done.completeExceptionally(reported));
+                    machine.schedule(left, () -> done.completeExceptionally(reported));
                 } else {
                     done.completeExceptionally(reported);
                 }
@@ -316,9 +317,9 @@ public final class LeaderClient {
             if (givesUp) {
                 if (contact.isLost()) {
                     return CompletableFuture.failedFuture(new ServiceException(
-                            Reason.UNAVAILABLE, GroupContext.title(client.group()) + " is out of reach"));
+                            Reason.UNAVAILABLE, GroupContext.displayName(client.group()) + " is unreachable"));
                 }
-                TransactionForm.expire(next, until);
+                TransactionCodec.expire(next, until);
             }
             return sendToLeader(next, transaction, givesUp ? HAND_OFF_TIMEOUT_MILLIS : ATTEMPT_TIMEOUT_MILLIS)
                     .thenApply(result -> {
@@ -336,13 +337,13 @@ public final class LeaderClient {
     }
 
     /** Tracks whether the group is reachable. */
-    Contact contact() {
+    GroupReachability contact() {
         return contact;
     }
 
     /** Probes the leader if {@link #contact} asks for it. Called once per second. */
     void checkContact() {
-        if (!contact.isDue()) {
+        if (!contact.isProbeDue()) {
             return;
         }
         long now = contact.now();
@@ -363,17 +364,17 @@ public final class LeaderClient {
         if (leader == null) {
             return CompletableFuture.completedFuture(false);
         }
-        return localService != null && localService.isAt(leader)
+        return localService != null && localService.isLocal(leader)
                 ? localService.isUpToDate()
                 : client.isUpToDate(leader);
     }
 
     /** Explains why the group does not respond, assuming that it does not. */
     String problem() {
-        String group = GroupContext.title(client.group());
+        String group = GroupContext.displayName(client.group());
         try {
             PeerId leader = leads.get();
-            return leader == null || localService != null && localService.isAt(leader)
+            return leader == null || localService != null && localService.isLocal(leader)
                     ? "no node leads " + group + ": a majority has to be up and connected"
                     : leader.getEndpoint() + ", which leads " + group + ", does not answer this node";
         } catch (ServiceException e) {

@@ -3,10 +3,10 @@ package io.stave.server.cluster.route;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.stave.server.cluster.group.Member;
+import io.stave.server.cluster.group.RaftMember;
 import io.stave.server.replica.codec.OutcomeCodec;
-import io.stave.server.replica.codec.TransactionForm;
-import io.stave.server.replica.procedures.Turns;
+import io.stave.server.replica.codec.TransactionCodec;
+import io.stave.server.replica.procedures.ProcedureLocks;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -27,79 +27,79 @@ import java.util.function.Supplier;
  */
 public final class LeaderService {
 
-    private static final int PAUSE_MILLIS = 20;
-    private static final int RESIGN_MILLIS = 1_500;
+    private static final int HANDOVER_GRACE_MILLIS = 20;
+    private static final int RESIGN_TIMEOUT_MILLIS = 1_500;
 
     private static final ByteString YES = ByteString.copyFrom(new byte[] {1});
 
-    private final Supplier<Member> member;
+    private final Supplier<RaftMember> member;
     private final Freshness freshness;
-    private final Turns turns;
+    private final ProcedureLocks turns;
 
-    /** Transactions that were taken and are not answered yet. */
-    private final AtomicInteger taken = new AtomicInteger();
+    /** The number of accepted transactions that have not completed. */
+    private final AtomicInteger inFlight = new AtomicInteger();
 
     private volatile boolean resigned;
 
     /**
-     * Creates it.
+     * Creates the service.
      *
-     * @param member this node's part of the group; throws where its data is not to be trusted
-     * @param turns whose turn it is among those who change the same keys
+     * @param member supplies the local member; throws if its data cannot be trusted
+     * @param turns orders writes after the scripts that hold their keys
      */
-    LeaderService(Supplier<Member> member, Freshness freshness, Turns turns) {
+    LeaderService(Supplier<RaftMember> member, Freshness freshness, ProcedureLocks turns) {
         this.member = member;
         this.freshness = freshness;
         this.turns = turns;
     }
 
-    /** Whether this is the node of a member. */
-    boolean isAt(PeerId peer) {
+    /** Whether the peer is this node's member. */
+    boolean isLocal(PeerId peer) {
         return peer.equals(member.get().self());
     }
 
-    /** Whether this node has all that was acknowledged, which it knows if it leads. */
+    /** Whether this node can confirm that it has all acknowledged writes, as a leader with a quorum can. */
     CompletableFuture<Boolean> isUpToDate() {
         return freshness.catchUp().thenApply(result -> result instanceof Attempt.Done);
     }
 
     /** Checks the quota and appends a transaction to the log. */
-    CompletableFuture<Attempt<Outcome>> take(byte[] entry, Transaction transaction) {
-        Member here = member.get();
-        ServiceException refusal = here.leads() ? here.replica().refusal(transaction) : null;
+    CompletableFuture<Attempt<Outcome>> accept(byte[] entry, Transaction transaction) {
+        RaftMember here = member.get();
+        ServiceException refusal = here.isLeader() ? here.replica().checkQuota(transaction) : null;
         if (refusal != null) {
             return CompletableFuture.completedFuture(Attempt.failed(refusal));
         }
-        taken.incrementAndGet();
+        inFlight.incrementAndGet();
         CompletableFuture<Attempt<Outcome>> result =
                 resigned ? CompletableFuture.completedFuture(Attempt.retry()) : here.append(entry, transaction);
-        return result.whenComplete((known, failure) -> taken.decrementAndGet());
+        return result.whenComplete((known, failure) -> inFlight.decrementAndGet());
     }
 
     /**
-     * Has another node lead, so that nobody notices that this one stops: what comes now waits for the next leader, and
-     * what is under way is answered before.
+     * Transfers leadership without failing requests: writes in flight complete first, and new ones wait for the next
+     * leader.
      *
-     * @param handOver tells another one to lead; returns whether there is one
-     * @param stays whether this node goes on, and may lead again
+     * @param handOver starts the transfer; returns whether there is a target
+     * @param stays whether this node keeps running and may become leader again
      */
     void resign(BooleanSupplier handOver, boolean stays) {
-        Member here = member.get();
-        if (!here.leads()) {
+        RaftMember here = member.get();
+        if (!here.isLeader()) {
             return;
         }
         resigned = true;
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(RESIGN_MILLIS);
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(RESIGN_TIMEOUT_MILLIS);
         try {
-            while (taken.get() > 0 && System.nanoTime() - deadline < 0) {
+            while (inFlight.get() > 0 && System.nanoTime() - deadline < 0) {
                 Thread.sleep(1);
             }
             if (handOver.getAsBoolean()) {
                 while (here.leader() == null && System.nanoTime() - deadline < 0) {
                     Thread.sleep(1);
                 }
-                // The others hear of it at the same time, and may have asked this node just before.
-                Thread.sleep(PAUSE_MILLIS);
+                // Peers learn of the new leader at about the same time, and may have just sent a request here.
+                Thread.sleep(HANDOVER_GRACE_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -108,7 +108,7 @@ public final class LeaderService {
         }
     }
 
-    /** Answers what another node has asked of this one. */
+    /** Handles a peer's request. */
     CompletableFuture<ByteString> reply(ByteString request) {
         if (request.isEmpty()) {
             return isUpToDate().thenApply(is -> is ? YES : ByteString.EMPTY);
@@ -116,11 +116,11 @@ public final class LeaderService {
         byte[] entry = request.toByteArray();
         Transaction transaction;
         try {
-            transaction = TransactionForm.read(entry);
+            transaction = TransactionCodec.read(entry);
         } catch (ServiceException e) {
             return CompletableFuture.completedFuture(encode(Attempt.failed(e)));
         }
-        return turns.afterScripts(transaction, () -> encode(take(entry, transaction)));
+        return turns.afterScripts(transaction, () -> encode(accept(entry, transaction)));
     }
 
     /**
@@ -131,8 +131,8 @@ public final class LeaderService {
         return taken.thenApply(result -> result instanceof Attempt.Retryable ? ByteString.EMPTY : encode(result))
                 .exceptionally(failure -> encode(Attempt.failed(new ServiceException(
                         Reason.OUTCOME_UNKNOWN,
-                        "the leader could not send its answer, and this write may have taken effect or not: "
-                                + RemoteShard.refusal(failure).getMessage()))));
+                        "the leader could not send its reply, so this write may or may not have taken effect: "
+                                + RemoteShard.toServiceException(failure).getMessage()))));
     }
 
     private static ByteString encode(Attempt<Outcome> result) {

@@ -3,21 +3,21 @@ package io.stave.server.cluster.route;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.Stats;
 import io.stave.StaveException;
-import io.stave.server.cluster.group.Contact;
 import io.stave.server.cluster.group.ExpirySync;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.group.Member;
-import io.stave.server.cluster.machine.Machine;
-import io.stave.server.replica.KeyWatch;
+import io.stave.server.cluster.group.GroupReachability;
+import io.stave.server.cluster.group.RaftMember;
+import io.stave.server.cluster.machine.NodeHost;
+import io.stave.server.replica.KeyEventSource;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.procedures.Procedures;
-import io.stave.server.replica.procedures.Turns;
+import io.stave.server.replica.procedures.ProcedureLocks;
+import io.stave.server.replica.procedures.ProcedureRunner;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.HandOff;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Download;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -33,17 +33,20 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A group of which this node has a replica: reads are answered here, writes wherever the leader is. */
-public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable {
+/** A shard that has a replica on this node. Reads are served locally, and writes go to the leader. */
+public final class LocalShard implements ShardHandle, KeyEventSource.Watched, AutoCloseable {
 
-    /** Where nobody writes, the time of the log may stand still for so long before a list asks for it. */
+    /** How far an idle replica's applied time may lag before a scan first advances it. */
     private static final long STALE_MILLIS = 1_000;
 
-    /** After so long without an answer a node says that it is not ready. A network that fails is noticed before. */
+    /**
+     * After this long without a response from the leader, the node reports that it is not ready. A network failure is
+     * detected sooner.
+     */
     private static final int UNREADY_MILLIS = 3_000;
 
-    /** Changes nothing, but brings the time at which it is appended to all replicas. */
-    private static final Transaction TIME = new Transaction(List.of(), List.of(), false, null);
+    /** A no-op entry that carries the current log time to all replicas. */
+    private static final Transaction TICK = new Transaction(List.of(), List.of(), false, null);
 
     private final GroupContext context;
     private final Runnable check;
@@ -51,51 +54,52 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
     private final Freshness freshness;
     private final LeaderService service;
     private final LeaderClient toLeader;
-    private final Supervisor supervisor;
-    private final Turns turns = new Turns();
-    private final Calls calls;
+    private final MemberSupervisor supervisor;
+    private final ProcedureLocks turns = new ProcedureLocks();
+    private final ProcedureClient calls;
     private final ExpirySync expiries;
 
-    /** How much data the store had when somebody looked last. */
+    /** The store's live bytes at the last measurement. */
     private volatile long bytes;
 
-    /** The slots that this replica had when it was left with nothing else; null if that was not yet. */
+    /** The replica's slots when it last held no foreign keys; null if that has not happened yet. */
     private volatile @Nullable Slots cleaned;
 
-    /** For the thread of the {@link KeyWatch}: the last entry that was to let keys expire. */
+    /** The last tick appended to expire keys. Confined to the {@link KeyEventSource} thread. */
     private CompletableFuture<?> ticking = CompletableFuture.completedFuture(null);
 
     private volatile boolean catchingUp;
 
-    /** Whether this node is in the group. If not, its data may be old or not there yet, and others have to be asked. */
+    /**
+     * Whether this node is in the group. If not, its data may be stale or incomplete, and requests must go to peers.
+     */
     private volatile boolean isMember;
 
     private volatile boolean closed;
 
     /**
-     * Starts this node's part.
+     * Starts the local replica.
      *
-     * @param client asks other nodes about the group
-     * @param starter starts its engine
-     * @param check throws where this node must not answer anybody
-     * @param disconnect ends the connections from other nodes
+     * @param starter starts its Raft member
+     * @param check throws if this node must not serve requests
+     * @param disconnect closes the inbound peer connections
      */
     public LocalShard(
-            GroupContext context, ShardClient client, Member.Starter starter, Runnable check, Runnable disconnect) {
+            GroupContext context, ShardClient client, RaftMember.Starter starter, Runnable check, Runnable disconnect) {
         this.context = context;
         this.check = check;
         this.client = client;
         this.freshness = new Freshness(client, context.node(), this::trusted);
         this.service = new LeaderService(this::trusted, freshness, turns);
         this.toLeader = new LeaderClient(client, context.node(), () -> trusted().leader(), service);
-        this.supervisor = new Supervisor(context, starter, toLeader::execute, disconnect);
+        this.supervisor = new MemberSupervisor(context, starter, toLeader::execute, disconnect);
         this.expiries = new ExpirySync(context, toLeader::execute);
-        this.calls = new Calls(client, () -> member().leader());
-        lookForMembership();
+        this.calls = new ProcedureClient(client, () -> member().leader());
+        refreshMembership();
     }
 
-    private void lookForMembership() {
-        // The group of all nodes says by itself who is in it.
+    private void refreshMembership() {
+        // Membership of the home group is checked separately.
         isMember = !closed
                 && (context.number() == GroupContext.HOME || member().members().contains(context.self()));
     }
@@ -108,11 +112,10 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         return context;
     }
 
-    public Supervisor supervisor() {
+    public MemberSupervisor supervisor() {
         return supervisor;
     }
 
-    /** Asks other nodes about the group. */
     public ShardClient client() {
         return client;
     }
@@ -129,7 +132,7 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         return freshness;
     }
 
-    public Member member() {
+    public RaftMember member() {
         return supervisor.member();
     }
 
@@ -140,32 +143,33 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
 
     @Override
     public boolean leads() {
-        return member().leads();
+        return member().isLeader();
     }
 
     @Override
     public long expiredUntil(long next) {
         if (next <= now() && next > replica().time() && ticking.isDone() && leads()) {
-            ticking = toLeader.execute(TIME);
+            ticking = toLeader.execute(TICK);
         }
         return replica().time();
     }
 
-    /** Why requests that need a leader would fail on this node; null if they would not, as far as it knows. */
-    public @Nullable String trouble() {
-        return freshness.isOld() || contact().silentMillis() > UNREADY_MILLIS ? toLeader.problem() : null;
+    /** Why requests that need a leader would fail on this node; null if no problem is known. */
+    public @Nullable String leaderProblem() {
+        return freshness.isStale() || contact().silentMillis() > UNREADY_MILLIS ? toLeader.problem() : null;
     }
 
-    /** This node's part, to rely on its data. */
-    private Member trusted() {
+    /** The local member; throws unless its data can be relied on. */
+    private RaftMember trusted() {
         check.run();
         if (!isMember) {
-            throw new ServiceException(Reason.MOVED, "this node has no replica of the shard any more; ask another");
+            throw new ServiceException(
+                    Reason.MOVED, "this node no longer has a replica of the shard; try another node");
         }
         return supervisor.trusted();
     }
 
-    /** Completes with the replica here when it has all that was acknowledged before the call. */
+    /** Completes with the local replica once it has every write acknowledged before the call. */
     public CompletableFuture<Replica> upToDate() {
         return upToDate(Deadline.ofRequest(machine()));
     }
@@ -174,41 +178,41 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         return toLeader.retry(deadline, freshness::catchUp);
     }
 
-    /** The time by which keys expire, by the clock of the log. */
+    /** The log time against which expiries are checked. */
     private long now() {
-        return context.clock().ofEntry();
+        return context.clock().entryTime();
     }
 
-    private long surelyNow() {
-        return context.clock().surelyReached();
+    private long safeNow() {
+        return context.clock().safeEntryTime();
     }
 
     @Override
-    public CompletableFuture<@Nullable Value> get(Key key, Consistency consistency, Deadline deadline) {
+    public CompletableFuture<@Nullable Value> get(NamespacedKey key, Consistency consistency, Deadline deadline) {
         if (consistency == Consistency.ONE) {
-            return here(replica -> {
+            return readLocal(replica -> {
                 Value value = replica.get(key);
-                return isOver(value, this::surelyNow) ? null : value;
+                return isExpired(value, this::safeNow) ? null : value;
             });
         }
         return upToDate(deadline).thenCompose(replica -> {
             Value value = replica.get(key);
-            return isOver(value, this::now)
-                    ? afterNow(deadline).thenApply(later -> later.get(key))
+            return isExpired(value, this::now)
+                    ? advanceLogTime(deadline).thenApply(later -> later.get(key))
                     : CompletableFuture.completedFuture(value);
         });
     }
 
-    /** What a key will have when a hand-off is applied, as far as this node knows. */
+    /** The value that a key will have once a hand-off is applied, according to the local replica. */
     public CompletableFuture<@Nullable Value> get(HandOff handOff) {
-        Key key = handOff.key();
+        NamespacedKey key = handOff.key();
         Transaction reads = new Transaction(List.of(handOff, new Command.Get(key)), List.of(), false, null);
-        return here(replica -> Router.notePlace(
-                replica.get(reads, surelyNow()).results().get(1).value(), this, key));
+        return readLocal(replica -> Router.recordLocation(
+                replica.get(reads, safeNow()).results().get(1).value(), this, key));
     }
 
-    /** Reads what this node has, whatever it may have missed. */
-    private <T extends @Nullable Object> CompletableFuture<T> here(Function<Replica, T> read) {
+    /** Reads the local replica, however stale. */
+    private <T extends @Nullable Object> CompletableFuture<T> readLocal(Function<Replica, T> read) {
         try {
             return CompletableFuture.completedFuture(read.apply(trusted().replica()));
         } catch (ServiceException e) {
@@ -216,24 +220,27 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         }
     }
 
-    /** Whether a value has expired by now, though not by the time of the log. */
-    private boolean isOver(@Nullable Value value, LongSupplier now) {
+    /** Whether a value has expired by now, although no applied entry has reached its expiry yet. */
+    private boolean isExpired(@Nullable Value value, LongSupplier now) {
         return value != null
                 && value.expiry() != Value.NEVER
                 && value.expiry() <= replica().state().timeOfDay(now.getAsLong());
     }
 
-    /** Keys expire by the time of the log, which stands still while nobody writes. */
-    private CompletableFuture<Replica> afterNow(Deadline deadline) {
-        return toLeader.execute(TIME, deadline).thenCompose(appended -> upToDate(deadline));
+    /**
+     * Appends a tick and waits for it. A replica expires keys by its last entry's time, which stands still without
+     * writes.
+     */
+    private CompletableFuture<Replica> advanceLogTime(Deadline deadline) {
+        return toLeader.execute(TICK, deadline).thenCompose(appended -> upToDate(deadline));
     }
 
     @Override
     public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency, Deadline deadline) {
         if (transaction.onlyReads()) {
-            // One state may have to wait for the disk, which the threads of the clients must not.
+            // A consistent multi-key read may block on disk I/O, which the event loops must not.
             return consistency == Consistency.ONE
-                    ? read(consistency, replica -> replica.get(transaction, surelyNow()), deadline)
+                    ? read(consistency, replica -> replica.get(transaction, safeNow()), deadline)
                     : get(transaction, deadline);
         }
         return turns.afterScripts(transaction, () -> write(transaction, consistency, deadline));
@@ -246,7 +253,7 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         CompletableFuture<Outcome> done = toLeader.execute(transaction, deadline);
         return consistency == Consistency.ALL
                 ? done.thenCompose(outcome -> outcome.results().stream().anyMatch(result -> result.version() > 0)
-                        ? freshness.everywhere().thenApply(confirmed -> outcome)
+                        ? freshness.awaitAllReplicas().thenApply(confirmed -> outcome)
                         : CompletableFuture.completedFuture(outcome))
                 : done;
     }
@@ -256,28 +263,28 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         return Retry.until(
                 deadline,
                 () -> {
-                    Member here = trusted();
+                    RaftMember here = trusted();
                     PeerId known = here.leader();
-                    if (here.leads()) {
+                    if (here.isLeader()) {
                         return context.node()
                                 .procedures()
-                                .call(wanted, new Led())
+                                .call(wanted, new LeaderView())
                                 .thenApply(Attempt::done);
                     }
-                    return known == null || deadline.isOver()
+                    return known == null || deadline.isExpired()
                             ? CompletableFuture.completedFuture(Attempt.retry())
                             : calls.call(wanted, deadline).thenApply(Attempt::done);
                 },
-                calls::unanswered);
+                calls::noLeaderError);
     }
 
-    /** This shard, which this node leads, as procedures use it. */
-    private final class Led implements Procedures.Shard {
+    /** The view of this shard that procedures use on the leader. */
+    private final class LeaderView implements ProcedureRunner.Shard {
         @Override
         public Replica replica() {
-            Member here = trusted();
-            if (!here.leads()) { // and turns are taken elsewhere
-                throw new ServiceException(Reason.MOVED, "another node leads the shard by now; nothing was done");
+            RaftMember here = trusted();
+            if (!here.isLeader()) { // the key locks are now held on another node
+                throw new ServiceException(Reason.MOVED, "the shard's leader has changed; nothing was done");
             }
             return here.replica();
         }
@@ -288,7 +295,7 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         }
 
         @Override
-        public Turns turns() {
+        public ProcedureLocks turns() {
             return turns;
         }
 
@@ -300,20 +307,20 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         }
     }
 
-    /** Reads need no entry of the log, unless one has to say that a key has expired. */
+    /** Reads need no log entry, unless one is required to expire a key. */
     private CompletableFuture<Outcome> get(Transaction reads, Deadline deadline) {
         return upToDate(deadline).thenCompose(replica -> {
             Outcome outcome = replica.get(reads, 0);
-            boolean isOver = outcome.results().stream().anyMatch(result -> isOver(result.value(), this::now))
+            boolean isOver = outcome.results().stream().anyMatch(result -> isExpired(result.value(), this::now))
                     || reads.requirements().stream()
-                            .anyMatch(required -> isOver(replica.get(required.key()), this::now));
+                            .anyMatch(required -> isExpired(replica.get(required.key()), this::now));
             return isOver
-                    ? afterNow(deadline).thenApply(later -> later.get(reads, 0))
+                    ? advanceLogTime(deadline).thenApply(later -> later.get(reads, 0))
                     : CompletableFuture.completedFuture(outcome);
         });
     }
 
-    /** Reads on a thread that may wait for the disk. */
+    /** Reads on a worker thread, which may block on disk I/O. */
     public <T> CompletableFuture<T> read(Consistency consistency, Function<Replica, T> read) {
         return read(consistency, read, Deadline.ofRequest(machine()));
     }
@@ -324,28 +331,28 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
 
     private CompletableFuture<Replica> source(Consistency consistency, Deadline deadline) {
         return consistency == Consistency.ONE
-                ? here(replica -> replica)
+                ? readLocal(replica -> replica)
                 : upToDate(deadline)
                         .thenCompose(replica -> now() - replica.time() > STALE_MILLIS
-                                ? afterNow(deadline)
+                                ? advanceLogTime(deadline)
                                 : CompletableFuture.completedFuture(replica));
     }
 
     @Override
-    public Machine machine() {
+    public NodeHost machine() {
         return context.node().machine();
     }
 
     @Override
-    public Contact contact() {
+    public GroupReachability contact() {
         return toLeader.contact();
     }
 
     @Override
-    public <T> CompletableFuture<T> ask(Question<T> question, Consistency consistency, Deadline deadline) {
+    public <T> CompletableFuture<T> ask(ShardQuery<T> question, Consistency consistency, Deadline deadline) {
         Executor on =
-                question.readsAll() ? context.node().scans() : context.node().workers();
-        return source(consistency, deadline).thenCompose(replica -> question.answer(replica, on));
+                question.isFullScan() ? context.node().scans() : context.node().workers();
+        return source(consistency, deadline).thenCompose(replica -> question.executeAsync(replica, on));
     }
 
     @Override
@@ -361,7 +368,7 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
                 : freshness.confirmed(wanted, millis).thenApply(confirmed -> Math.max(sure, confirmed));
     }
 
-    /** Looks what the data takes on the disk, which may take a while. */
+    /** Measures the data and returns its size on disk. May be slow. */
     public synchronized long measure() {
         Stats.Space space = replica().stats().space();
         bytes = space.liveBytes();
@@ -369,18 +376,18 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
     }
 
     /**
-     * How much data the group had when somebody looked last. 0 as long as the store may still have what was given away:
-     * that must not look as if the group had to be divided again.
+     * The live bytes at the last measurement. Returns 0 while the store may still hold keys from before a split, which
+     * must not trigger another split.
      */
     public long bytes() {
         return replica().slots().equals(cleaned) ? bytes : 0;
     }
 
     /**
-     * Deletes what the group has given away, unless another one may still have to be made from it. Takes a while if
-     * there is much.
+     * Deletes the keys of slots that were split off, unless a child shard may still have to be created from them. May
+     * be slow.
      *
-     * @param pause called after some hundred keys
+     * @param pause called every few hundred keys
      */
     public void deleteForeign(Runnable pause) {
         Replica replica = replica();
@@ -393,20 +400,20 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
         }
     }
 
-    /** Says whether a member, which this node leads, has to be given a snapshot. */
-    public void catchUp(boolean wanted) {
+    /** Sets whether a follower of this leader needs a snapshot. */
+    public void setFollowerNeedsSnapshot(boolean wanted) {
         catchingUp = wanted;
     }
 
-    /** To be called once a second. */
-    public void watch() {
-        supervisor.watch(catchingUp);
-        lookForMembership();
+    /** Called once per second. */
+    public void tick() {
+        supervisor.tick(catchingUp);
+        refreshMembership();
         context.node().workers().execute(this::recount);
         toLeader.checkContact();
         if (member().isAdding()) {
-            // The engine may notice only at the next entry that the new node has all.
-            var unused = toLeader.execute(TIME);
+            // JRaft may not notice that the new node has caught up until the next entry.
+            var unused = toLeader.execute(TICK);
         }
         expiries.updateOffset(member());
         if (isMember && !member().hasFailed()) {
@@ -419,30 +426,30 @@ public final class LocalShard implements Shard, KeyWatch.Watched, AutoCloseable 
             expiries.correctNextBatch(member());
             replica().recount();
         } catch (StaveException | ServiceException e) {
-            // The store is being opened again, and counts then.
+            // The store is being reopened, which recounts anyway.
         }
     }
 
-    /** Frees what long values have left behind, if this node leads. To be called at intervals of minutes. */
-    public void collect() {
+    /** On the leader, deletes the unused chunks of chunked values. Called every few minutes. */
+    public void collectChunks() {
         if (leads()) {
             replica().collect();
         }
     }
 
-    /** Has another node lead before this one stops, or where it goes on; as {@link LeaderService#resign}. */
+    /** Transfers leadership, for a shutdown or for rebalancing; see {@link LeaderService#resign}. */
     public void resign(BooleanSupplier handOver, boolean stays) {
         try {
             service.resign(handOver, stays);
         } catch (ServiceException e) {
-            // Its data is not to be trusted, and it leads nobody.
+            // Its data cannot be trusted, so it is not the leader.
         }
     }
 
     @Override
     public void close() {
         closed = true;
-        lookForMembership();
+        refreshMembership();
         supervisor.close();
     }
 }

@@ -4,18 +4,18 @@ import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.StaveException;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.group.Member;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.group.RaftLog;
-import io.stave.server.cluster.group.ReplicaMachine;
+import io.stave.server.cluster.group.RaftMember;
+import io.stave.server.cluster.group.ReplicaStateMachine;
 import io.stave.server.cluster.node.ShardDirectories;
 import io.stave.server.cluster.route.ReplicaProtocol.ReplicaChange;
-import io.stave.server.cluster.wire.Control;
 import io.stave.server.cluster.wire.ControlMessage.Done;
 import io.stave.server.cluster.wire.ControlMessage.Empty;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.ControlPlane;
+import io.stave.server.cluster.wire.PeerNetwork;
 import io.stave.server.replica.ReplicaState;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import java.io.IOException;
@@ -41,95 +41,92 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicas of groups that are on this node: starts them, makes new ones when a group gives slots away or the node
- * that leads the cluster wants one here, and deletes them. One that cannot be opened is tried again at longer and
- * longer pauses.
+ * Manages the replicas on this node: starts them, creates new ones after a split or at the controller's request, and
+ * deletes them. A replica that fails to open is retried with exponential backoff.
  *
- * <p>A replica has a directory of its own, which is there whole or not at all. It says by what name the others in the
- * group know this node: each replica has another one, so that none votes for what an earlier one has agreed to.
+ * <p>Each replica has its own directory, which is created atomically and records its peer id. A new replica gets a new
+ * id, so that it never votes in the name of an earlier one.
  */
 public final class LocalShards implements AutoCloseable {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** While the data that a shard has given away is deleted, so many milliseconds pass after each thousand keys. */
+    /** The pause after every thousand keys while deleting data that was split off. */
     private static final int PAUSE_MILLIS = 20;
 
     private static final int SECONDS_BETWEEN_CLEANINGS = 10;
 
-    /** A replica that is made so much later than its group may lack expired keys: parents drop them in the end. */
+    /** A child replica created this long after the split may lack expired keys, which the parent eventually drops. */
     private static final long LATE_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
-    /** For so many seconds such a replica waits to hear who leads the group. */
-    private static final int LOOKS_FOR_LEADER = 10;
+    /** How many seconds such a replica waits to learn whether its group has a leader. */
+    private static final int MAX_LEADER_CHECKS = 10;
 
-    /** What was given away stays for so long, for those who are reading a long value. */
-    private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(2);
+    /** How long split-off data is kept for readers of chunked values. */
+    private static final long SPLIT_RETENTION_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-    /**
-     * If a replica cannot be opened for so long, the cluster makes another one, provided that the others are enough.
-     */
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(10);
+    /** A replica that cannot be opened for this long is replaced, provided that enough others remain. */
+    private static final long OPEN_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /**
-     * A replica that has data here and is not open.
+     * A replica that is on disk but not open.
      *
-     * @param since when it was found or made, as {@link System#nanoTime} has it
-     * @param problem why it cannot be opened; empty if nobody has tried yet
-     * @param isDamaged whether it never can be
-     * @param pause how many milliseconds after that the next try comes
+     * @param since when it was found or created, in {@link System#nanoTime}
+     * @param problem why it cannot be opened; empty before the first attempt
+     * @param isDamaged whether the failure is permanent
+     * @param pause the delay before the next attempt, in milliseconds
      */
-    private record Waiting(PeerId name, long since, String problem, boolean isDamaged, long pause) {
+    private record Unopened(PeerId name, long since, String problem, boolean isDamaged, long pause) {
 
-        Waiting(PeerId name) {
+        Unopened(PeerId name) {
             this(name, System.nanoTime(), "", false, 0);
         }
 
         ShardState state(int number) {
-            boolean isLost = isDamaged || !problem.isEmpty() && System.nanoTime() - since > PATIENCE_NANOS;
+            boolean isLost = isDamaged || !problem.isEmpty() && System.nanoTime() - since > OPEN_TIMEOUT_NANOS;
             return ShardState.unopened(number, name, problem, isLost);
         }
     }
 
     private final ShardDirectories directories;
     private final NodeContext node;
-    private final Network network;
+    private final PeerNetwork network;
     private final Runnable check;
     private final Runnable disconnect;
     private final IntPredicate isLed;
     private final LocalShard home;
     private final ConcurrentMap<Integer, LocalShard> open = new ConcurrentHashMap<>();
-    private final ConcurrentMap<Integer, Waiting> waiting = new ConcurrentHashMap<>();
-    private final ConcurrentMap<Integer, Long> dividedAt = new ConcurrentHashMap<>();
+    private final ConcurrentMap<Integer, Unopened> waiting = new ConcurrentHashMap<>();
+    private final ConcurrentMap<Integer, Long> splitAt = new ConcurrentHashMap<>();
 
-    // For the thread that makes replicas.
+    // Confined to the lifecycle thread.
 
-    /** How often it was looked who leads a group. */
-    private final Map<Integer, Integer> looks = new HashMap<>();
+    /** How often each child group has been checked for a leader. */
+    private final Map<Integer, Integer> leaderChecks = new HashMap<>();
 
-    /** The groups whose offspring is to be made in a second. */
+    /** The parents for which a retry of child creation is scheduled. */
     private final Set<Integer> waitingParents = new HashSet<>();
 
-    /** Starts and ends replicas, one after the other. */
-    private final ExecutorService thread = Executors.newSingleThreadExecutor(Network.threads("stave-shards"));
+    /** The lifecycle thread, which serializes the starting and stopping of replicas. */
+    private final ExecutorService thread = Executors.newSingleThreadExecutor(PeerNetwork.threads("stave-shards"));
 
-    private int watches;
+    private int ticks;
     private volatile boolean cleaning;
     private volatile boolean closed;
 
     /**
-     * Starts the group of all nodes.
+     * Starts the home group.
      *
-     * @param root the directory of this node's part of the cluster
-     * @param check throws where this node must not answer anybody
-     * @param disconnect ends the connections from other nodes
-     * @param isLed whether other nodes have said that somebody leads a group
+     * @param root the node's cluster directory
+     * @param check throws if this node must not serve requests
+     * @param disconnect closes the inbound peer connections
+     * @param isLed whether peers have reported a leader for a group
      */
     LocalShards(
             Path root,
             PeerId self,
             NodeContext node,
-            Network network,
+            PeerNetwork network,
             Runnable check,
             Runnable disconnect,
             IntPredicate isLed) {
@@ -139,23 +136,23 @@ public final class LocalShards implements AutoCloseable {
         this.check = check;
         this.disconnect = disconnect;
         this.isLed = isLed;
-        this.home = open(GroupContext.of(GroupContext.HOME, root, self, node, () -> divided(GroupContext.HOME)));
-        directories.find().forEach((number, name) -> waiting.put(number, new Waiting(name)));
+        this.home = open(GroupContext.of(GroupContext.HOME, root, self, node, () -> onSplit(GroupContext.HOME)));
+        directories.find().forEach((number, name) -> waiting.put(number, new Unopened(name)));
     }
 
     private LocalShard open(GroupContext context) {
         return new LocalShard(
                 context,
                 ShardClient.over(network, context.number()),
-                (group, log, listener, takesPart) -> Member.start(group, network, log, listener, takesPart),
+                (group, log, listener, takesPart) -> RaftMember.start(group, network, log, listener, takesPart),
                 check,
                 disconnect);
     }
 
-    /** Starts the others in the background. */
+    /** Starts the shard replicas in the background. */
     void startAll() {
         thread.execute(() -> {
-            divided(GroupContext.HOME);
+            onSplit(GroupContext.HOME);
             waiting.forEach(this::start);
         });
     }
@@ -170,44 +167,45 @@ public final class LocalShards implements AutoCloseable {
         return open.get(number);
     }
 
-    /** All that are open, but for that of the group of all nodes. */
+    /** The open replicas, excluding the home group's. */
     Collection<LocalShard> all() {
         return open.values();
     }
 
-    /** Why one of them cannot be opened; null if all are, or nobody has tried yet. */
+    /** Why some replica cannot be opened; null if none has failed to. */
     @Nullable
     String problem() {
         return waiting.values().stream()
-                .map(Waiting::problem)
+                .map(Unopened::problem)
                 .filter(problem -> !problem.isEmpty())
                 .findFirst()
                 .orElse(null);
     }
 
-    private @Nullable LocalShard start(int number, Waiting replica) {
+    private @Nullable LocalShard start(int number, Unopened replica) {
         if (closed || !replica.equals(waiting.get(number))) {
-            return null; // It was given up.
+            return null; // It has been deleted.
         }
         try {
             LocalShard started = open(context(number, directories.of(number), replica.name));
             open.put(number, started);
             waiting.remove(number);
             if (!replica.problem.isEmpty()) {
-                LOG.log(Level.INFO, "this node's replica of shard " + number + " is open by now");
+                LOG.log(Level.INFO, "this node's replica of shard " + number + " is now open");
             }
-            divided(number);
+            onSplit(number);
             return started;
         } catch (RuntimeException | OutOfMemoryError e) {
             boolean isDamaged = e instanceof ServiceException known && known.reason() == Reason.DAMAGED;
             long pause = Math.max(
-                    Supervisor.SHORTEST_PAUSE_MILLIS, Math.min(2 * replica.pause, Supervisor.LONGEST_PAUSE_MILLIS));
+                    MemberSupervisor.MIN_BACKOFF_MILLIS,
+                    Math.min(2 * replica.pause, MemberSupervisor.MAX_BACKOFF_MILLIS));
             String problem = "this node's replica of shard " + number + " cannot be opened"
-                    + (isDamaged ? ": " : ", and is tried again by itself: ") + e.getMessage();
+                    + (isDamaged ? ": " : " and will be retried: ") + e.getMessage();
             if (replica.problem.isEmpty()) {
                 LOG.log(Level.ERROR, problem);
             }
-            Waiting next = new Waiting(replica.name, replica.since, problem, isDamaged, pause);
+            Unopened next = new Unopened(replica.name, replica.since, problem, isDamaged, pause);
             waiting.put(number, next);
             if (!isDamaged) {
                 after(pause, () -> start(number, next));
@@ -226,95 +224,95 @@ public final class LocalShards implements AutoCloseable {
     }
 
     private GroupContext context(int number, Path root, PeerId name) {
-        return GroupContext.of(number, root, name, node, () -> divided(number));
+        return GroupContext.of(number, root, name, node, () -> onSplit(number));
     }
 
-    /** Makes the replicas of groups that have got slots of one that is here. */
-    private void divided(int parent) {
-        dividedAt.put(parent, System.nanoTime());
+    /** Schedules the creation of the replicas for a local shard's children. */
+    private void onSplit(int parent) {
+        splitAt.put(parent, System.nanoTime());
         if (!closed) {
-            thread.execute(() -> makeOffspring(parent));
+            thread.execute(() -> createChildren(parent));
         }
     }
 
-    private void makeOffspring(int parent) {
+    private void createChildren(int parent) {
         LocalShard from = parent == GroupContext.HOME ? home : open.get(parent);
         if (from != null) {
             try {
-                from.member().replica().offspring().forEach(offspring -> make(from, offspring));
+                from.member().replica().offspring().forEach(offspring -> createChild(from, offspring));
             } catch (ServiceException | OutOfMemoryError e) {
-                again(from); // Its store is being opened again, or there is no memory now.
+                retryLater(from); // Its store is being reopened, or memory is short.
             }
         }
     }
 
-    private void make(LocalShard parent, Offspring offspring) {
+    private void createChild(LocalShard parent, ChildShard offspring) {
         int number = offspring.group();
         PeerId own = parent.context().self();
         Configuration members = new Configuration();
         boolean isKnown = members.parse(String.join(",", offspring.members()));
         if (!isKnown
                 || !members.contains(own) && !members.getLearners().contains(own)
-                || !directories.isUnknown(number)) {
+                || !directories.neverExisted(number)) {
             return;
         }
         boolean late = parent.member().replica().time() - offspring.time() > LATE_MILLIS;
         boolean led = isLed.test(number);
-        if (late && !led && looks.merge(number, 1, Integer::sum) < LOOKS_FOR_LEADER) {
-            again(parent);
+        if (late && !led && leaderChecks.merge(number, 1, Integer::sum) < MAX_LEADER_CHECKS) {
+            retryLater(parent);
             return;
         }
         try {
-            Path next = directories.begin(number, own);
+            Path next = directories.stage(number, own);
             if (late && led) {
-                new RaftLog(node.log().open(), number).forget(); // The leader sends all data to who has none.
+                new RaftLog(node.log().open(), number).deleteAll(); // Start empty; the leader sends a snapshot.
             } else {
-                parent.member().files().copyTo(ReplicaMachine.data(next));
-                ReplicaState.inherit(ReplicaMachine.data(next), offspring);
-                Member.found(context(number, next, own), members, offspring.index());
+                parent.member().files().copyTo(ReplicaStateMachine.data(next));
+                ReplicaState.inherit(ReplicaStateMachine.data(next), offspring);
+                RaftMember.bootstrap(context(number, next, own), members, offspring.index());
             }
-            LocalShard made = begin(number, own, next);
-            if (made != null && parent.member().leads()) {
-                made.member().lead();
+            LocalShard made = commitAndStart(number, own, next);
+            if (made != null && parent.member().isLeader()) {
+                made.member().campaign();
             }
         } catch (IOException | ServiceException | StaveException e) {
-            LOG.log(Level.ERROR, "shard " + number + " cannot be made yet: " + e.getMessage());
-            again(parent);
+            LOG.log(Level.ERROR, "shard " + number + " cannot be created yet: " + e.getMessage());
+            retryLater(parent);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    /** Once for all offspring of a parent, each of which asks for it. */
-    private void again(LocalShard parent) {
+    /** Schedules a single retry for all children of a parent. */
+    private void retryLater(LocalShard parent) {
         int number = parent.context().number();
         if (waitingParents.add(number)) {
             after(TimeUnit.SECONDS.toMillis(1), () -> {
                 waitingParents.remove(number);
-                makeOffspring(number);
+                createChildren(number);
             });
         }
     }
 
-    /** Puts a new replica in its place and starts it. */
-    private @Nullable LocalShard begin(int number, PeerId name, Path made) throws IOException {
-        directories.end(number, made);
-        Waiting replica = new Waiting(name);
+    /** Moves a staged replica into place and starts it. */
+    private @Nullable LocalShard commitAndStart(int number, PeerId name, Path made) throws IOException {
+        directories.commit(number, made);
+        Unopened replica = new Unopened(name);
         waiting.put(number, replica);
         return start(number, replica);
     }
 
-    /** To be called once a second. */
-    void watch(boolean isDivided) {
-        open.values().forEach(LocalShard::watch);
-        if (isDivided && watches++ % SECONDS_BETWEEN_CLEANINGS == 0 && !cleaning) {
+    /** Called once per second. */
+    void tick(boolean isDivided) {
+        open.values().forEach(LocalShard::tick);
+        if (isDivided && ticks++ % SECONDS_BETWEEN_CLEANINGS == 0 && !cleaning) {
             cleaning = true;
-            Thread cleaner = Network.threads("stave-clean").newThread(this::clean);
+            Thread cleaner = PeerNetwork.threads("stave-clean").newThread(this::clean);
             cleaner.start();
         }
     }
 
-    /** Deletes what groups have given away, when nobody may need it any more. */
+    /** Deletes split-off data once it is no longer needed. */
     private void clean() {
         try {
             open.values().forEach(this::clean);
@@ -325,12 +323,12 @@ public final class LocalShards implements AutoCloseable {
     }
 
     private void clean(LocalShard shard) {
-        long since = dividedAt.getOrDefault(shard.context().number(), 0L);
-        if (System.nanoTime() - since > KEPT_NANOS) {
+        long since = splitAt.getOrDefault(shard.context().number(), 0L);
+        if (System.nanoTime() - since > SPLIT_RETENTION_NANOS) {
             try {
                 shard.deleteForeign(LocalShards::pause);
             } catch (ServiceException | StaveException e) {
-                // The store is being opened again, or the server is stopping.
+                // The store is being reopened, or the server is stopping.
             }
         }
     }
@@ -352,16 +350,16 @@ public final class LocalShards implements AutoCloseable {
     }
 
     /** Registers the handlers of {@link ReplicaProtocol}. */
-    void serve(Control control) {
-        control.serve(ReplicaProtocol.HOST, request -> later(() -> host(request.shard(), request.replica())));
-        control.serve(ReplicaProtocol.DROP, request -> later(() -> drop(request.shard(), request.replica())));
-        control.serve(ReplicaProtocol.ADD, request -> atMember(request, member -> add(member, request)));
-        control.serve(ReplicaProtocol.REMOVE, request -> atMember(request, member -> member.remove(request.replica())));
-        control.serve(ReplicaProtocol.LEAD, request -> later(() -> handOver(request)));
+    void serve(ControlPlane control) {
+        control.serve(ReplicaProtocol.HOST, request -> submit(() -> host(request.shard(), request.replica())));
+        control.serve(ReplicaProtocol.DROP, request -> submit(() -> drop(request.shard(), request.replica())));
+        control.serve(ReplicaProtocol.ADD, request -> onLeader(request, member -> add(member, request)));
+        control.serve(ReplicaProtocol.REMOVE, request -> onLeader(request, member -> member.remove(request.replica())));
+        control.serve(ReplicaProtocol.LEAD, request -> submit(() -> handOver(request)));
     }
 
     /** Connects first: without a connection, JRaft would only retry after several seconds. */
-    private CompletableFuture<@Nullable Void> add(Member leader, ReplicaChange request) {
+    private CompletableFuture<@Nullable Void> add(RaftMember leader, ReplicaChange request) {
         PeerId replica = request.replica();
         return network.link(replica.getEndpoint())
                 .ready()
@@ -373,7 +371,8 @@ public final class LocalShards implements AutoCloseable {
     private void handOver(ReplicaChange request) {
         LocalShard shard = open.get(request.shard());
         if (shard != null) {
-            shard.resign(() -> shard.member().handOver(request.replica(), "the leads are spread over the nodes"), true);
+            shard.resign(
+                    () -> shard.member().transferLeadership(request.replica(), "leaders are being rebalanced"), true);
         }
     }
 
@@ -381,7 +380,7 @@ public final class LocalShards implements AutoCloseable {
         void make() throws IOException;
     }
 
-    private CompletableFuture<Empty> later(Change change) {
+    private CompletableFuture<Empty> submit(Change change) {
         CompletableFuture<Empty> done = new CompletableFuture<>();
         thread.execute(() -> {
             try {
@@ -396,10 +395,10 @@ public final class LocalShards implements AutoCloseable {
         return done;
     }
 
-    private CompletableFuture<Done> atMember(
-            ReplicaChange request, Function<Member, CompletableFuture<@Nullable Void>> change) {
+    private CompletableFuture<Done> onLeader(
+            ReplicaChange request, Function<RaftMember, CompletableFuture<@Nullable Void>> change) {
         LocalShard shard = open.get(request.shard());
-        return shard == null || !shard.member().leads()
+        return shard == null || !shard.member().isLeader()
                 ? CompletableFuture.completedFuture(new Done(false))
                 : change.apply(shard.member())
                         .thenApply(done -> new Done(true))
@@ -407,36 +406,38 @@ public final class LocalShards implements AutoCloseable {
                         .completeOnTimeout(new Done(false), 1, TimeUnit.SECONDS);
     }
 
-    /** Begins an empty replica, which is to be added to its group. */
+    /** Creates an empty replica, which is then added to its group. */
     private void host(int number, PeerId name) throws IOException {
         if (!open.containsKey(number)) {
-            giveUp(number); // What is there could not be opened.
-            LocalShard unused = begin(number, name, directories.begin(number, name));
+            delete(number); // Any existing replica has failed to open.
+            LocalShard unused = commitAndStart(number, name, directories.stage(number, name));
         }
     }
 
-    /** Deletes a replica, which is in its group no more. */
+    /** Deletes a replica that has been removed from its group. */
     private void drop(int number, PeerId name) throws IOException {
         LocalShard shard = open.get(number);
-        Waiting closed = waiting.get(number);
+        Unopened closed = waiting.get(number);
         if (shard != null && shard.context().self().equals(name) && !isNeeded(shard)) {
             open.remove(number);
             shard.close();
-            giveUp(number);
+            delete(number);
         } else if (closed != null && closed.name.equals(name)) {
-            giveUp(number);
+            delete(number);
         }
     }
 
-    /** Whether a leader counts on a replica. Whoever says otherwise has old news. */
+    /** Whether a leader still relies on this replica, in which case a request to drop it is stale. */
     private static boolean isNeeded(LocalShard shard) {
-        return shard.isMember() && shard.member().isLed() && !shard.supervisor().isStopped();
+        return shard.isMember()
+                && shard.member().hasLeader()
+                && !shard.supervisor().isStopped();
     }
 
-    private void giveUp(int number) throws IOException {
+    private void delete(int number) throws IOException {
         waiting.remove(number);
-        directories.giveUp(number);
-        new RaftLog(node.log().open(), number).forget();
+        directories.delete(number);
+        new RaftLog(node.log().open(), number).deleteAll();
     }
 
     @Override

@@ -4,8 +4,8 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
 import io.stave.server.replica.codec.LengthPrefixed;
 import io.stave.server.runtime.HeapBudget;
-import io.stave.server.service.Message;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.PubSubMessage;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -23,70 +23,70 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Brings messages of this node to the others, and theirs to who listens here. What gathers while some are under way to
- * a node goes there next, so their order is kept. What does not get there is forgotten, and never sent again.
+ * Carries pub/sub messages between nodes, in order and at most once. Each peer has one batch in flight, and messages
+ * queued meanwhile form the next. Failed batches are not resent.
  *
- * <p>Between nodes, each message is what {@link #ONLY_THERE} and {@link #SHARDED} say (1), the name of the namespace
- * with its length (2), and channel and text with their lengths (4). Nodes of a release that knows no messages answer
- * with nothing, as to every request that they do not know.
+ * <p>Each message is encoded as the flags {@link #ONLY_THERE} and {@link #SHARDED} (1 byte), the namespace with its
+ * length (2), and channel and text with their lengths (4). A release without pub/sub sends an empty reply, as it does
+ * to any unknown request.
  */
 public final class Messenger {
 
     private static final int ONLY_THERE = 1;
     private static final int SHARDED = 2;
 
-    /** So many bytes may wait for a node; what is more is forgotten. */
-    private static final long MOST_WAITING = HeapBudget.FORWARDED_MESSAGES.bytes();
+    /** The queue limit per peer. Further messages are dropped. */
+    private static final long MAX_QUEUED_BYTES = HeapBudget.FORWARDED_MESSAGES.bytes();
 
-    /** So many go together, beside the first message. */
-    private static final int MOST_TOGETHER = 1 << 20;
+    /** The maximum size of a batch, unless a single message is larger. */
+    private static final int MAX_BATCH_BYTES = 1 << 20;
 
-    /** What a message takes beside its channel and text. */
+    /** The memory cost of a message, excluding its channel and text. */
     private static final int OVERHEAD = 200;
 
-    private static final int PATIENCE_MILLIS = 5_000;
+    private static final int TIMEOUT_MILLIS = 5_000;
 
     private static final int SURVEY_TIMEOUT_MILLIS = 2_000;
 
     private final ShardClient client;
     private final Supplier<Collection<Endpoint>> others;
-    private final ConcurrentMap<Endpoint, Line> lines = new ConcurrentHashMap<>();
-    private volatile Consumer<Message> listener = message -> {};
+    private final ConcurrentMap<Endpoint, PeerQueue> queues = new ConcurrentHashMap<>();
+    private volatile Consumer<PubSubMessage> listener = message -> {};
     private volatile UnaryOperator<byte[]> responder = query -> new byte[0];
 
     /**
-     * Creates it.
+     * Creates a messenger.
      *
-     * @param others the other nodes that answer
+     * @param others supplies the peers that currently respond
      */
     Messenger(ShardClient client, Supplier<Collection<Endpoint>> others) {
         this.client = client;
         this.others = others;
     }
 
-    /** Says who is told what the other nodes send. */
-    public void hear(Consumer<Message> next) {
+    /** Sets the listener for messages from peers. */
+    public void setListener(Consumer<PubSubMessage> next) {
         listener = next;
     }
 
-    /** Sends a message to all other nodes; never waits. */
-    public void send(Message message) {
+    /** Sends a message to all peers without blocking. */
+    public void send(PubSubMessage message) {
         for (Endpoint node : others.get()) {
-            lines.computeIfAbsent(node, Line::new).add(message);
+            queues.computeIfAbsent(node, PeerQueue::new).add(message);
         }
     }
 
-    /** Takes what another node has sent. */
+    /** Handles a batch from a peer. */
     ByteString receive(ByteString request) {
         decode(request).forEach(listener);
         return ByteString.copyFrom(new byte[] {1});
     }
 
-    /** Sends a query to all peers, and completes with their replies. That of a peer which fails is empty. */
+    /** Sends a query to all peers and completes with their replies. A peer that fails yields an empty reply. */
     public CompletableFuture<List<byte[]>> survey(byte[] query) {
         ByteString request = ByteString.copyFrom(query);
         List<CompletableFuture<byte[]>> replies = others.get().stream()
-                .map(node -> client.ask(node, ShardClient.SURVEY, request, SURVEY_TIMEOUT_MILLIS)
+                .map(node -> client.send(node, ShardClient.SURVEY, request, SURVEY_TIMEOUT_MILLIS)
                         .handle((reply, failure) -> failure == null ? reply.toByteArray() : new byte[0]))
                 .toList();
         return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
@@ -102,83 +102,83 @@ public final class Messenger {
         return ByteString.copyFrom(responder.apply(query.toByteArray()));
     }
 
-    /** The way to another node. */
-    private final class Line {
+    /** The outbound queue for one peer. */
+    private final class PeerQueue {
         private final Endpoint node;
 
         // Guarded by this.
-        private final ArrayDeque<Message> waiting = new ArrayDeque<>();
+        private final ArrayDeque<PubSubMessage> waiting = new ArrayDeque<>();
         private long bytes;
-        private boolean underWay;
+        private boolean sending;
 
-        Line(Endpoint node) {
+        PeerQueue(Endpoint node) {
             this.node = node;
         }
 
-        void add(Message message) {
+        void add(PubSubMessage message) {
             synchronized (this) {
-                if (bytes > 0 && bytes + cost(message) > MOST_WAITING) {
+                if (bytes > 0 && bytes + cost(message) > MAX_QUEUED_BYTES) {
                     return;
                 }
                 waiting.add(message);
                 bytes += cost(message);
-                if (underWay) {
+                if (sending) {
                     return;
                 }
-                underWay = true;
+                sending = true;
             }
             sendNext();
         }
 
         private void sendNext() {
-            List<Message> next = next();
+            List<PubSubMessage> next = next();
             if (!next.isEmpty()) {
-                var unused = client.ask(node, ShardClient.MESSAGES, encode(next), PATIENCE_MILLIS)
+                var unused = client.send(node, ShardClient.MESSAGES, encode(next), TIMEOUT_MILLIS)
                         .whenComplete((answer, failure) -> sendNext());
             }
         }
 
-        private synchronized List<Message> next() {
-            List<Message> next = new ArrayList<>();
+        private synchronized List<PubSubMessage> next() {
+            List<PubSubMessage> next = new ArrayList<>();
             long length = 0;
-            for (Message first = waiting.peek(); first != null; first = waiting.peek()) {
+            for (PubSubMessage first = waiting.peek(); first != null; first = waiting.peek()) {
                 length += cost(first);
-                if (!next.isEmpty() && length > MOST_TOGETHER) {
+                if (!next.isEmpty() && length > MAX_BATCH_BYTES) {
                     break;
                 }
                 next.add(waiting.remove());
                 bytes -= cost(first);
             }
-            underWay = !next.isEmpty();
+            sending = !next.isEmpty();
             return next;
         }
     }
 
-    private static long cost(Message message) {
+    private static long cost(PubSubMessage message) {
         return OVERHEAD + message.channel().length + message.text().length;
     }
 
-    static ByteString encode(List<Message> messages) {
+    static ByteString encode(List<PubSubMessage> messages) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            for (Message message : messages) {
+            for (PubSubMessage message : messages) {
                 out.writeByte((message.onlyThere() ? ONLY_THERE : 0) | (message.sharded() ? SHARDED : 0));
                 out.writeUTF(message.namespace().name());
                 LengthPrefixed.write(message.channel(), out);
                 LengthPrefixed.write(message.text(), out);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("memory does not fail", e);
+            throw new UncheckedIOException("in-memory write failed", e);
         }
         return ByteString.copyFrom(bytes.toByteArray());
     }
 
-    static List<Message> decode(ByteString request) {
-        List<Message> messages = new ArrayList<>();
+    static List<PubSubMessage> decode(ByteString request) {
+        List<PubSubMessage> messages = new ArrayList<>();
         try (DataInputStream in = new DataInputStream(request.newInput())) {
             while (in.available() > 0) {
                 int what = in.readByte();
-                messages.add(new Message(
+                messages.add(new PubSubMessage(
                         Namespace.of(in.readUTF()),
                         (what & ONLY_THERE) != 0,
                         (what & SHARDED) != 0,
@@ -186,7 +186,7 @@ public final class Messenger {
                         in.readNBytes(in.readInt())));
             }
         } catch (IOException e) {
-            throw new IllegalArgumentException("messages of another node are cut off", e);
+            throw new IllegalArgumentException("truncated message batch from a peer", e);
         }
         return messages;
     }

@@ -5,38 +5,39 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.wire.Fields;
 import io.stave.server.replica.Replica;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Value;
 import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * In which regions the nodes are, and which of them is the primary one, whose nodes vote. Lies in the group of all
- * nodes, under {@link #KEY}, as soon as a node has named its region.
+ * The regions of the nodes, and the primary region, whose nodes are the voters. Stored in the home group under
+ * {@link #KEY} once any node has declared a region.
  *
- * @param version of the record; 0 if there is none
- * @param primary empty if no node has named one
- * @param changing the member that is out of the group until it votes, or does not any more; empty if there is none
- * @param nodes the regions of the members that have named one, by the names of the members
+ * @param version the record's version; 0 if there is none
+ * @param primary empty if no node has declared a region
+ * @param changing the member that is temporarily out of the group while it changes between voter and learner; empty if
+ *     none
+ * @param nodes the region of each member that has declared one, by member id
  */
 public record Regions(long version, String primary, String changing, Map<String, String> nodes) {
 
-    public static final Key KEY = Key.ofServers("regions");
+    public static final NamespacedKey KEY = NamespacedKey.clusterRecord("regions");
 
     public static final Regions NONE = new Regions(0, "", "", Map.of());
 
-    /** What a replica of the group of all nodes has. */
+    /** Reads the record from a home group replica. */
     public static Regions read(Replica replica) {
         Value record = replica.get(KEY);
         return record == null ? NONE : decode(record);
     }
 
-    /** The region of a member; empty if it has named none. */
+    /** A member's region; empty if it has declared none. */
     public String of(PeerId member) {
         return nodes.getOrDefault(member.toString(), "");
     }
 
-    /** Whether a node in a region is to vote. Who names none votes too. */
+    /** Whether a node in this region should be a voter. Nodes without a region are voters. */
     public boolean votes(String region) {
         return region.isEmpty() || primary.isEmpty() || region.equals(primary);
     }
@@ -45,8 +46,8 @@ public record Regions(long version, String primary, String changing, Map<String,
         return votes(of(member));
     }
 
-    /** How many regions there are beside the primary one. */
-    public int others() {
+    /** The number of regions other than the primary. */
+    public int secondaryCount() {
         return (int) nodes.values().stream()
                 .filter(region -> !votes(region))
                 .distinct()
@@ -83,7 +84,7 @@ public record Regions(long version, String primary, String changing, Map<String,
         try {
             fields = Struct.parseFrom(record.bytes());
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the record of the regions cannot be read", e);
+            throw new IllegalStateException("cannot decode the regions record", e);
         }
         Map<String, String> nodes = new TreeMap<>();
         Fields.structs(fields, "nodes")

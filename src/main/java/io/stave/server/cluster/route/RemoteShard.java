@@ -4,18 +4,18 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.stave.server.cluster.group.Contact;
 import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.group.GroupReachability;
 import io.stave.server.cluster.group.NodeContext;
-import io.stave.server.cluster.machine.Machine;
-import io.stave.server.cluster.members.Members;
+import io.stave.server.cluster.machine.NodeHost;
+import io.stave.server.cluster.members.PeerMonitor;
 import io.stave.server.replica.codec.OutcomeCodec;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Download;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
@@ -33,33 +33,31 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A shard of which this node has no replica: others answer. */
-public final class RemoteShard implements Shard {
+/** A shard that has no replica on this node. All requests are forwarded to peers. */
+public final class RemoteShard implements ShardHandle {
 
-    /** For so long an answer is waited for, and other nodes work on what they are asked. */
-    static final int ANSWER_MILLIS = 3_000;
+    /** The timeout of one read attempt, which is also the serving peer's deadline. */
+    static final int RESPONSE_TIMEOUT_MILLIS = 3_000;
 
-    private static final int CONFIRMED_MILLIS = 20_000;
+    private static final int CONFIRM_TIMEOUT_MILLIS = 20_000;
 
-    /** For what takes longer the more keys there are. If the node is lost meanwhile, {@link Members} ends the call. */
-    private static final long LONG_ANSWER_MILLIS = TimeUnit.HOURS.toMillis(1);
+    /** The timeout of full scans. If the peer goes down, {@link PeerMonitor} cancels the call. */
+    private static final long SCAN_TIMEOUT_MILLIS = TimeUnit.HOURS.toMillis(1);
 
     private final ShardClient client;
-    private final Machine machine;
+    private final NodeHost machine;
     private final Supplier<@Nullable PeerId> leads;
     private final LeaderClient writes;
     private final Supplier<List<Endpoint>> nodes;
     private final IntSupplier voters;
-    private final Calls calls;
+    private final ProcedureClient calls;
 
     /**
-     * Creates it.
+     * Creates a proxy for one shard.
      *
-     * @param client asks other nodes about the shard
-     * @param node what all groups on this node share
-     * @param leads says who leads, as far as is known
-     * @param nodes that have a replica; where it may be old, the first of them is asked
-     * @param voters how many of them vote
+     * @param leads returns the current leader, as far as this node knows
+     * @param nodes returns the nodes with a replica; stale reads try them in this order
+     * @param voters returns how many of them are voters
      */
     RemoteShard(
             ShardClient client,
@@ -73,11 +71,11 @@ public final class RemoteShard implements Shard {
         this.writes = new LeaderClient(client, node, leads, null);
         this.nodes = nodes;
         this.voters = voters;
-        this.calls = new Calls(client, leads);
+        this.calls = new ProcedureClient(client, leads);
     }
 
     @Override
-    public CompletableFuture<@Nullable Value> get(Key key, Consistency consistency, Deadline deadline) {
+    public CompletableFuture<@Nullable Value> get(NamespacedKey key, Consistency consistency, Deadline deadline) {
         return execute(Transaction.of(new Command.Get(key)), consistency, deadline)
                 .thenApply(outcome -> outcome.result().value());
     }
@@ -85,13 +83,17 @@ public final class RemoteShard implements Shard {
     @Override
     public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency, Deadline deadline) {
         if (transaction.onlyReads()) {
-            byte[] encoded = TransactionForm.encode(transaction);
+            byte[] encoded = TransactionCodec.encode(transaction);
             ServiceException tooLong = LeaderClient.tooLong(encoded);
             return tooLong != null
                     ? CompletableFuture.failedFuture(tooLong)
-                    : read(ShardClient.READ, consistency, encoded, ANSWER_MILLIS, deadline, in -> OutcomeCodec.decode(
-                                    in)
-                            .get());
+                    : read(
+                            ShardClient.READ,
+                            consistency,
+                            encoded,
+                            RESPONSE_TIMEOUT_MILLIS,
+                            deadline,
+                            in -> OutcomeCodec.decode(in).get());
         }
         if (consistency == Consistency.ONE) {
             return writes.executeOrGiveUp(transaction, deadline);
@@ -103,7 +105,7 @@ public final class RemoteShard implements Shard {
     }
 
     @Override
-    public Machine machine() {
+    public NodeHost machine() {
         return machine;
     }
 
@@ -113,12 +115,12 @@ public final class RemoteShard implements Shard {
     }
 
     @Override
-    public Contact contact() {
+    public GroupReachability contact() {
         return writes.contact();
     }
 
-    /** To be called once a second. */
-    void watch() {
+    /** Called once per second. */
+    void tick() {
         writes.checkContact();
     }
 
@@ -127,7 +129,7 @@ public final class RemoteShard implements Shard {
         if (leader == null) {
             return CompletableFuture.failedFuture(unconfirmed());
         }
-        return client.ask(leader.getEndpoint(), ShardClient.CONFIRM, ByteString.EMPTY, CONFIRMED_MILLIS)
+        return client.send(leader.getEndpoint(), ShardClient.CONFIRM, ByteString.EMPTY, CONFIRM_TIMEOUT_MILLIS)
                 .handle((reply, failure) -> {
                     if (failure != null || reply.isEmpty()) {
                         throw unconfirmed();
@@ -148,9 +150,9 @@ public final class RemoteShard implements Shard {
     }
 
     @Override
-    public <T> CompletableFuture<T> ask(Question<T> question, Consistency consistency, Deadline deadline) {
-        long millis = question.readsAll() ? LONG_ANSWER_MILLIS : ANSWER_MILLIS;
-        return read(ShardClient.QUESTION, consistency, question.encode(), millis, deadline, question::readAnswer);
+    public <T> CompletableFuture<T> ask(ShardQuery<T> question, Consistency consistency, Deadline deadline) {
+        long millis = question.isFullScan() ? SCAN_TIMEOUT_MILLIS : RESPONSE_TIMEOUT_MILLIS;
+        return read(ShardClient.QUERY, consistency, question.encode(), millis, deadline, question::readResult);
     }
 
     @Override
@@ -158,12 +160,15 @@ public final class RemoteShard implements Shard {
         return new Download() {
             @Override
             public CompletableFuture<byte[]> read(long position, int length) {
-                return ask(new Question.Piece(value, position, length), Consistency.ONE, Deadline.ofRequest(machine));
+                return ask(
+                        new ShardQuery.ReadChunk(value, position, length),
+                        Consistency.ONE,
+                        Deadline.ofRequest(machine));
             }
 
             @Override
             public void close() {
-                // The chunks stay for some minutes.
+                // Nothing to release: chunks are retained for a few minutes.
             }
         };
     }
@@ -179,12 +184,12 @@ public final class RemoteShard implements Shard {
                         .completeOnTimeout(sure, millis, TimeUnit.MILLISECONDS);
     }
 
-    /** Reads an answer. */
+    /** Decodes a response. */
     interface Decoder<T> {
         T decode(DataInputStream in) throws IOException;
     }
 
-    /** Asks one node after the other until one answers, for reading may be repeated. */
+    /** Tries the replicas in turn until one responds, which is safe for reads. */
     private <T> CompletableFuture<T> read(
             byte what, Consistency consistency, byte[] wanted, long millis, Deadline deadline, Decoder<T> decoder) {
         byte[] bytes = new byte[1 + wanted.length];
@@ -193,24 +198,24 @@ public final class RemoteShard implements Shard {
         ByteString request = UnsafeByteOperations.unsafeWrap(bytes);
         AtomicInteger tries = new AtomicInteger();
         return Retry.until(
-                deadline.within(contact().patienceMillis()),
+                deadline.within(contact().timeoutMillis()),
                 () -> {
-                    List<Endpoint> known = inOrder(consistency);
+                    List<Endpoint> known = candidates(consistency);
                     if (known.isEmpty()) {
                         // The only replica is on this node, and is still being opened or created.
                         return CompletableFuture.completedFuture(Attempt.retry());
                     }
                     Endpoint node = known.get(tries.getAndIncrement() % known.size());
-                    return client.ask(node, what, request, millis)
+                    return client.send(node, what, request, millis)
                             .handle((reply, failure) ->
                                     failure != null ? Attempt.retry() : decode(node, reply, decoder));
                 },
                 () -> new ServiceException(
-                        Reason.UNAVAILABLE, "no node with " + GroupContext.title(client.group()) + " answers"));
+                        Reason.UNAVAILABLE, "no replica of " + GroupContext.displayName(client.group()) + " responds"));
     }
 
-    /** Who is asked, one after the other: first who leads, unless that does not matter. */
-    private List<Endpoint> inOrder(Consistency consistency) {
+    /** The nodes to try, with the leader first unless a stale read is acceptable. */
+    private List<Endpoint> candidates(Consistency consistency) {
         List<Endpoint> known = new ArrayList<>(nodes.get());
         PeerId leader = leads.get();
         if (leader != null && consistency != Consistency.ONE) {
@@ -226,20 +231,20 @@ public final class RemoteShard implements Shard {
             return Attempt.retry();
         }
         try (DataInputStream in = new DataInputStream(reply.newInput())) {
-            if (in.readByte() == ShardService.ANSWERED) {
+            if (in.readByte() == ShardService.OK) {
                 return Attempt.done(decoder.decode(in));
             }
             Outcome refused = OutcomeCodec.decode(in).get();
-            throw new IOException("a refusal without a reason: " + refused);
+            throw new IOException("error reply without an error: " + refused);
         } catch (ServiceException e) {
             return e.reason() == Reason.UNAVAILABLE ? Attempt.retry() : Attempt.failed(e);
         } catch (IOException e) {
             return Attempt.failed(new ServiceException(
-                    Reason.UNAVAILABLE, node + " gives an answer that this release cannot read", e));
+                    Reason.UNAVAILABLE, node + " sent a reply that this release cannot decode", e));
         }
     }
 
-    public static ServiceException refusal(Throwable failure) {
+    public static ServiceException toServiceException(Throwable failure) {
         Throwable cause = ServiceException.cause(failure);
         return cause instanceof ServiceException known
                 ? known

@@ -4,7 +4,7 @@ import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
@@ -41,7 +41,7 @@ final class Renewal {
 
     /** {@return the renewal that a delayed outcome needs; null if the transaction has set no TTL} */
     static @Nullable Renewal of(Transaction transaction, Outcome late) {
-        Map<Key, Integer> last = new LinkedHashMap<>();
+        Map<NamespacedKey, Integer> last = new LinkedHashMap<>();
         for (int i = 0; late.applied() && i < late.results().size(); i++) {
             Result result = late.results().get(i);
             Command command = transaction.commands().get(i);

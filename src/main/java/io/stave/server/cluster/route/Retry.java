@@ -9,10 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** Repeats a request until an {@link Attempt} is no longer retryable or the deadline passes. */
 final class Retry {
 
-    /**
-     * Each further pause is a millisecond longer: most waits are short, but thousands of requests may share a long one.
-     */
-    private static final int FIRST_PAUSE_MILLIS = 20;
+    /** Each further delay is 1 ms longer: most waits are short, but thousands of requests may share a long one. */
+    private static final int INITIAL_DELAY_MILLIS = 20;
 
     private Retry() {}
 
@@ -24,7 +22,7 @@ final class Retry {
     static <T extends @Nullable Object> CompletableFuture<T> until(
             Deadline deadline, Supplier<CompletableFuture<Attempt<T>>> attempt, Supplier<ServiceException> timeout) {
         CompletableFuture<T> done = new CompletableFuture<>();
-        attempt(deadline, attempt, timeout, done, FIRST_PAUSE_MILLIS);
+        attempt(deadline, attempt, timeout, done, INITIAL_DELAY_MILLIS);
         return done;
     }
 
@@ -47,11 +45,11 @@ final class Retry {
                 done.complete(success.value());
             } else if (result instanceof Attempt.Failed<T> failed) {
                 done.completeExceptionally(failed.error());
-            } else if (deadline.isOver()) {
+            } else if (deadline.isExpired()) {
                 done.completeExceptionally(timeout.get());
             } else {
-                deadline.machine().after(pauseMillis, () -> {
-                    if (deadline.isOver()) { // The process may have been paused for any length of time.
+                deadline.machine().schedule(pauseMillis, () -> {
+                    if (deadline.isExpired()) { // The process may have been paused for any length of time.
                         done.completeExceptionally(timeout.get());
                     } else {
                         attempt(deadline, attempt, timeout, done, pauseMillis + 1);

@@ -8,12 +8,12 @@ import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Download;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
@@ -35,12 +35,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings requests to the shards that they are about. A shard that does not have a key any more says so; then the map is
- * read again, and the next one asked.
+ * Routes requests to the shards that own their keys. If a shard reports that a key has moved, the router refreshes the
+ * shard map and retries.
  */
 public final class Router {
 
-    private static final int CLEARED_TOGETHER = 1_000;
+    private static final int DELETE_BATCH_KEYS = 1_000;
 
     private final ShardSource shards;
 
@@ -52,16 +52,16 @@ public final class Router {
         return Deadline.ofRequest(shards.home().machine());
     }
 
-    /** The number of the shard that has a key. */
-    public int number(Key key) {
+    /** The number of the shard that owns a key. */
+    public int shardNumber(NamespacedKey key) {
         ShardMap map = shards.map();
-        return map.isDivided() ? map.of(Slots.of(key)) : GroupContext.HOME;
+        return map.isSharded() ? map.of(Slots.of(key)) : GroupContext.HOME;
     }
 
-    public CompletableFuture<@Nullable Value> get(Key key, Consistency consistency) {
+    public CompletableFuture<@Nullable Value> get(NamespacedKey key, Consistency consistency) {
         return retryIfMoved(deadline -> {
-            Shard shard = shards.shard(number(key));
-            return shard.get(key, consistency, deadline).thenApply(value -> notePlace(value, shard, key));
+            ShardHandle shard = shards.shard(shardNumber(key));
+            return shard.get(key, consistency, deadline).thenApply(value -> recordLocation(value, shard, key));
         });
     }
 
@@ -69,23 +69,23 @@ public final class Router {
         return retryIfMoved(deadline -> execute(shardOf(transaction), transaction, consistency, deadline));
     }
 
-    /** The same at {@code quorum}, for what is out of date if it has to wait for a leader longer than so long. */
+    /** Executes at {@code quorum} with a shorter deadline, for a write that goes stale while it waits for a leader. */
     public CompletableFuture<Outcome> executeWithin(long millis, Transaction transaction) {
         return retryIfMoved(
                 deadline -> execute(shardOf(transaction), transaction, Consistency.QUORUM, deadline.within(millis)));
     }
 
-    private Shard shardOf(Transaction transaction) {
+    private ShardHandle shardOf(Transaction transaction) {
         ShardMap map = shards.map();
-        return map.isDivided() ? shards.shard(map.of(Slots.of(transaction))) : shards.home();
+        return map.isSharded() ? shards.shard(map.of(Slots.of(transaction))) : shards.home();
     }
 
     private static CompletableFuture<Outcome> execute(
-            Shard shard, Transaction transaction, Consistency consistency, Deadline deadline) {
+            ShardHandle shard, Transaction transaction, Consistency consistency, Deadline deadline) {
         return shard.execute(transaction, consistency, deadline).thenApply(outcome -> {
             int place = 0;
             for (Result result : outcome.results()) {
-                var unused = notePlace(
+                var unused = recordLocation(
                         result.value(),
                         shard,
                         transaction.commands().get(place++).key());
@@ -94,24 +94,25 @@ public final class Router {
         });
     }
 
-    /** Notes where a long value was found, which is read later. */
-    static @Nullable Value notePlace(@Nullable Value value, Shard shard, Key key) {
-        if (value != null && value.isLong()) {
-            value.heldBy(new Place(shard, Slots.of(key)));
+    /** Records where a chunked value was found, so that its chunks can be read later. */
+    static @Nullable Value recordLocation(@Nullable Value value, ShardHandle shard, NamespacedKey key) {
+        if (value != null && value.isChunked()) {
+            value.setHolder(new ChunkLocation(shard, Slots.of(key)));
         }
         return value;
     }
 
-    /** Carries out commands that need not be in one slot, but are in one shard as far as the caller knows. */
+    /** Executes commands that may span slots, but that the caller believes to be in one shard. */
     public CompletableFuture<Outcome> executeTogether(Transaction transaction, Consistency consistency) {
-        if (!shards.map().isDivided()) {
+        if (!shards.map().isSharded()) {
             return execute(transaction, consistency);
         }
         int number = transaction.commands().isEmpty()
                 ? GroupContext.HOME
-                : number(transaction.commands().get(0).key());
-        return begin(() -> execute(shards.shard(number), transaction, consistency, deadline()))
-                // If they are in several slots, they may be in several shards by now: the caller sends them one by one.
+                : shardNumber(transaction.commands().get(0).key());
+        return invoke(() -> execute(shards.shard(number), transaction, consistency, deadline()))
+                // Keys in several slots may now span shards. The retry then fails, and the caller sends them one by
+                // one.
                 .exceptionallyCompose(failure ->
                         isMoved(failure) ? execute(transaction, consistency) : CompletableFuture.failedFuture(failure));
     }
@@ -119,35 +120,35 @@ public final class Router {
     public CompletableFuture<List<byte[]>> call(List<Call> calls) {
         return retryIfMoved(deadline -> {
             ShardMap map = shards.map();
-            if (!map.isDivided()) {
-                return Calls.once(shards::home, calls, deadline);
+            if (!map.isSharded()) {
+                return ProcedureClient.callOnce(shards::home, calls, deadline);
             }
             int number = map.of(Slots.of(calls.get(0).keys()));
             int count = 1;
             while (count < calls.size() && isIn(number, map, calls.get(count).keys())) {
                 count++;
             }
-            return Calls.once(() -> shards.shard(number), calls.subList(0, count), deadline);
+            return ProcedureClient.callOnce(() -> shards.shard(number), calls.subList(0, count), deadline);
         });
     }
 
-    private static boolean isIn(int number, ShardMap map, List<Key> keys) {
+    private static boolean isIn(int number, ShardMap map, List<NamespacedKey> keys) {
         try {
             return map.of(Slots.of(keys)) == number;
         } catch (ServiceException e) {
-            return false; // which is to be said when its turn comes
+            return false; // reported when that call's turn comes
         }
     }
 
     private static boolean isMoved(Throwable failure) {
-        return RemoteShard.refusal(failure).reason() == Reason.MOVED;
+        return RemoteShard.toServiceException(failure).reason() == Reason.MOVED;
     }
 
     /** Refreshes the shard map and repeats the call while a shard reports that the keys have moved. */
     private <T extends @Nullable Object> CompletableFuture<T> retryIfMoved(
             Function<Deadline, CompletableFuture<T>> call) {
         Deadline deadline = deadline();
-        CompletableFuture<T> first = begin(() -> call.apply(deadline));
+        CompletableFuture<T> first = invoke(() -> call.apply(deadline));
         if (first.isDone() && !first.isCompletedExceptionally()) {
             return first;
         }
@@ -158,7 +159,7 @@ public final class Router {
                     CompletableFuture<T> tried = begun.getAndSet(null);
                     if (tried == null) {
                         ShardMap unused = shards.refresh();
-                        tried = begin(() -> call.apply(deadline));
+                        tried = invoke(() -> call.apply(deadline));
                     }
                     return tried.thenApply(Attempt::<T>done)
                             .exceptionallyCompose(failure -> isMoved(failure)
@@ -166,10 +167,10 @@ public final class Router {
                                     : CompletableFuture.failedFuture(failure));
                 },
                 () -> new ServiceException(
-                        Reason.UNAVAILABLE, "the shard with these keys is being made; nothing was done, try again"));
+                        Reason.UNAVAILABLE, "the shard with these keys is being created; nothing was done, try again"));
     }
 
-    private static <T extends @Nullable Object> CompletableFuture<T> begin(Supplier<CompletableFuture<T>> call) {
+    private static <T extends @Nullable Object> CompletableFuture<T> invoke(Supplier<CompletableFuture<T>> call) {
         try {
             return call.get();
         } catch (RuntimeException e) {
@@ -177,8 +178,9 @@ public final class Router {
         }
     }
 
-    /** Asks all shards that have data the same. */
-    private <T> CompletableFuture<List<T>> askAll(Function<Slots, Question<T>> question, Consistency consistency) {
+    /** Sends a query to every data shard. */
+    private <T> CompletableFuture<List<T>> queryAllShards(
+            Function<Slots, ShardQuery<T>> question, Consistency consistency) {
         return retryIfMoved(deadline -> {
             List<CompletableFuture<T>> answers = new ArrayList<>();
             for (Part part : shards.map().shards()) {
@@ -190,20 +192,20 @@ public final class Router {
         });
     }
 
-    public CompletableFuture<Long> sum(Function<Slots, Question<Long>> question, Consistency consistency) {
-        return askAll(question, consistency)
+    public CompletableFuture<Long> sum(Function<Slots, ShardQuery<Long>> question, Consistency consistency) {
+        return queryAllShards(question, consistency)
                 .thenApply(all -> all.stream().mapToLong(Long::longValue).sum());
     }
 
     public CompletableFuture<List<Namespace>> namespaces() {
-        return askAll(Question.Namespaces::new, Consistency.QUORUM).thenApply(all -> all.stream()
+        return queryAllShards(ShardQuery.Namespaces::new, Consistency.QUORUM).thenApply(all -> all.stream()
                 .flatMap(List::stream)
                 .distinct()
                 .sorted(Comparator.comparingInt(Router::length).thenComparing(Namespace::name))
                 .toList());
     }
 
-    /** Short names come first, as in one store. */
+    /** Shorter names sort first, as in a single store. */
     private static int length(Namespace namespace) {
         return namespace.equals(Namespace.DEFAULT) ? 0 : namespace.name().length();
     }
@@ -215,11 +217,11 @@ public final class Router {
             int limit,
             boolean values,
             Consistency consistency) {
-        return askAll(slots -> new Question.Keys(slots, namespace, prefix, after, limit, values), consistency)
+        return queryAllShards(slots -> new ShardQuery.Keys(slots, namespace, prefix, after, limit, values), consistency)
                 .thenApply(pages -> pages.size() == 1 ? pages.get(0) : merge(pages, limit));
     }
 
-    /** One page of several, up to where each of them reaches. */
+    /** Merges the shards' pages, up to the last key that all of them cover. */
     private static Page merge(List<Page> pages, int limit) {
         byte[] end = null;
         List<Item> items = new ArrayList<>();
@@ -244,8 +246,8 @@ public final class Router {
     }
 
     /**
-     * Deletes all keys of a namespace, some at a time. The writes are this node's own, so that nobody goes on with them
-     * after one has failed and the client was told.
+     * Deletes all keys of a namespace in batches. This node issues the deletes itself, so that none continue after a
+     * failure has been reported to the client.
      */
     public CompletableFuture<Long> clear(Namespace namespace) {
         LongAdder cleared = new LongAdder();
@@ -253,7 +255,7 @@ public final class Router {
     }
 
     private CompletableFuture<@Nullable Void> clear(Namespace namespace, byte @Nullable [] after, LongAdder cleared) {
-        return list(namespace, new byte[0], after, CLEARED_TOGETHER, false, Consistency.QUORUM)
+        return list(namespace, new byte[0], after, DELETE_BATCH_KEYS, false, Consistency.QUORUM)
                 .thenCompose(page -> retryIfMoved(deadline -> delete(namespace, page.items(), cleared, deadline))
                         .thenCompose(done -> page.next() == null
                                 ? CompletableFuture.completedFuture(null)
@@ -263,8 +265,8 @@ public final class Router {
     private CompletableFuture<@Nullable Void> delete(
             Namespace namespace, List<Item> items, LongAdder cleared, Deadline deadline) {
         Map<Integer, List<Command>> byShard = items.stream()
-                .map(item -> Key.of(namespace, item.key()))
-                .collect(groupingBy(this::number, mapping(Command.Delete::new, toList())));
+                .map(item -> NamespacedKey.of(namespace, item.key()))
+                .collect(groupingBy(this::shardNumber, mapping(Command.Delete::new, toList())));
         CompletableFuture<?>[] deletes = byShard.entrySet().stream()
                 .map(part -> shards.shard(part.getKey())
                         .execute(new Transaction(part.getValue(), List.of(), false, null), Consistency.QUORUM, deadline)
@@ -275,31 +277,31 @@ public final class Router {
     }
 
     public Download open(Value value) {
-        return value.holder() instanceof Place place
-                ? new Reading(value, place)
+        return value.holder() instanceof ChunkLocation place
+                ? new RelocatingDownload(value, place)
                 : shards.home().open(value);
     }
 
     /** Records that a chunked value is stored in the shard of a key, for {@link #open}. */
-    public void locate(Key key, Value value) {
-        var unused = notePlace(value, shards.shard(number(key)), key);
+    public void locate(NamespacedKey key, Value value) {
+        var unused = recordLocation(value, shards.shard(shardNumber(key)), key);
     }
 
-    /** Where a long value was found. */
-    private record Place(Shard shard, int slot) {}
+    /** Where a chunked value was found. */
+    private record ChunkLocation(ShardHandle shard, int slot) {}
 
     /**
-     * Reads a long value. Meanwhile its shard may give it away, or have no replica on this node any more; then another
-     * one has the same chunks.
+     * Reads a chunked value. If the shard splits or its local replica is removed meanwhile, the read continues where
+     * the chunks are now.
      */
-    private final class Reading implements Download {
+    private final class RelocatingDownload implements Download {
         private final Value value;
         private final int slot;
-        private Shard shard;
+        private ShardHandle shard;
         private Download download;
         private boolean closed;
 
-        Reading(Value value, Place place) {
+        RelocatingDownload(Value value, ChunkLocation place) {
             this.value = value;
             this.slot = place.slot;
             this.shard = place.shard;
@@ -311,17 +313,17 @@ public final class Router {
             Download now = current();
             return now.read(position, length)
                     .exceptionallyCompose(failure ->
-                            isElsewhere(now) ? read(position, length) : CompletableFuture.failedFuture(failure));
+                            relocate(now) ? read(position, length) : CompletableFuture.failedFuture(failure));
         }
 
         private synchronized Download current() {
             return download;
         }
 
-        /** Whether there is another place to read it than that where it could not be. */
-        private synchronized boolean isElsewhere(Download failed) {
+        /** Switches to the value's current shard after a failed read; returns whether that is a different one. */
+        private synchronized boolean relocate(Download failed) {
             if (download == failed && !closed) {
-                Shard next = shards.shard(shards.refresh().of(slot));
+                ShardHandle next = shards.shard(shards.refresh().of(slot));
                 if (next != shard) {
                     download = next.open(value);
                     shard = next;
@@ -338,9 +340,12 @@ public final class Router {
         }
     }
 
-    /** Completes with the least that any shard has, when there are as many as wanted or the time is up. */
+    /**
+     * Completes with the lowest count of up-to-date replicas in any shard, once each has {@code wanted} or the timeout
+     * passes.
+     */
     public CompletableFuture<Integer> confirmed(int wanted, long millis) {
-        return begin(() -> {
+        return invoke(() -> {
             List<CompletableFuture<Integer>> counts = shards.map().shards().stream()
                     .map(part -> shards.shard(part.number()).confirmed(wanted, millis))
                     .toList();

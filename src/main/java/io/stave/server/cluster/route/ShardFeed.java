@@ -1,15 +1,15 @@
 package io.stave.server.cluster.route;
 
 import io.stave.ChangesLostException;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.NodeContext;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.replica.ReplicaChanges;
 import io.stave.server.replica.ReplicaChanges.Found;
 import io.stave.server.replica.ReplicaChanges.Wanted;
-import io.stave.server.replica.feed.Changed;
+import io.stave.server.replica.feed.ChangePage;
+import io.stave.server.replica.feed.FeedPosition;
 import io.stave.server.replica.feed.KeyChange;
-import io.stave.server.replica.feed.Position;
 import io.stave.server.replica.feed.Watchers;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ChangedKeys;
@@ -33,17 +33,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of all shards, for the clients of this node. As long as somebody wants them, it asks a replica of each
- * shard for what is new, again and again: that on this node, if there is one.
+ * Merges the changes of all shards into one feed for this node's clients. While the feed is in use, it long-polls one
+ * replica of each shard, the local one if possible.
  */
 public final class ShardFeed implements Watchers.Source {
 
     private static final byte[] ALL = {};
 
-    /** So many changes are asked for together. */
-    private static final int TOGETHER = 1_000;
+    private static final int PAGE_SIZE = 1_000;
 
-    /** Other nodes answer within three seconds, or are taken for lost. */
+    /** The long-poll duration, which must stay below the three-second timeout of a remote read. */
     private static final int WAIT_MILLIS = 2_000;
 
     /** How long a request waits for a shard's leader before it is served with a lag. */
@@ -52,14 +51,14 @@ public final class ShardFeed implements Watchers.Source {
     /** The same for a shard that is already known to lag, so that it does not hold up the changes of other shards. */
     private static final int LAGGING_CATCH_UP_MILLIS = 100;
 
-    private static final int PAUSE_MILLIS = 100;
+    private static final int RETRY_DELAY_MILLIS = 100;
     private static final int TICK_MILLIS = 250;
 
-    /** All nodes notice at the same time that a mark is due, and one is enough. */
-    private static final int SPREAD_MILLIS = 10_000;
+    /** All nodes notice at once that a mark is due, but one mark is enough. */
+    private static final int MARK_JITTER_MILLIS = 10_000;
 
-    /** Where nothing is written the time of the log stands still, and later all marks would expire together. */
-    private static final long LONG_SILENCE_NANOS = TimeUnit.HOURS.toNanos(6);
+    /** An idle shard's log time stands still, so without periodic marks all of them would later expire together. */
+    private static final long MAX_MARK_INTERVAL_NANOS = TimeUnit.HOURS.toNanos(6);
 
     private final ShardSource shards;
     private final NodeContext node;
@@ -67,7 +66,7 @@ public final class ShardFeed implements Watchers.Source {
     private final FeedLag lag;
 
     // Guarded by this.
-    private @Nullable Run run;
+    private @Nullable Session run;
 
     private volatile boolean closed;
 
@@ -78,17 +77,17 @@ public final class ShardFeed implements Watchers.Source {
         this.lag = new FeedLag(shards, node.machine());
     }
 
-    /** As {@link io.stave.server.service.KeyValueService#changes}. */
+    /** See {@link io.stave.server.service.KeyValueService#changes}. */
     public CompletableFuture<ChangedKeys> ask(ChangedKeys.Query query) {
-        if (!node.forms().has(Forms.CHANGES)) {
+        if (!node.forms().has(FeatureVersions.CHANGES)) {
             return CompletableFuture.failedFuture(new ServiceException(
                     Reason.UNAVAILABLE,
-                    "a cluster shows its changes as soon as all of its nodes have this release, and are up together"));
+                    "the change feed is available once all nodes run this release and have been up together"));
         }
-        return watchers.ask(query);
+        return watchers.poll(query);
     }
 
-    /** From now on nobody waits. */
+    /** Ends all long polls, current and future. */
     public void endWaits() {
         closed = true;
         watchers.endWaits();
@@ -99,39 +98,39 @@ public final class ShardFeed implements Watchers.Source {
     }
 
     @Override
-    public CompletableFuture<Position> follow() {
+    public CompletableFuture<FeedPosition> follow() {
         return id().thenCompose(id -> {
-            Run present = run(id);
+            Session present = run(id);
             return present.begun.thenApply(begun -> watchers.reached());
         });
     }
 
-    private synchronized Run run(long id) {
-        Run known = run;
+    private synchronized Session run(long id) {
+        Session known = run;
         if (known == null || known.id != id || known.begun.isCompletedExceptionally()) {
-            known = new Run(id);
+            known = new Session(id);
             run = known;
             known.begin();
         }
         return known;
     }
 
-    private synchronized boolean isPresent(Run one) {
+    private synchronized boolean isCurrent(Session one) {
         return run == one && !closed;
     }
 
-    private synchronized void end(Run one) {
+    private synchronized void end(Session one) {
         if (run == one) {
             run = null;
         }
     }
 
     /**
-     * What tells the data of this cluster from all other. Where it goes on without nodes that are lost, these may have
-     * shown changes that nobody has any more: then it is another one too.
+     * Identifies this cluster's history. It changes with each recovery, because the dropped nodes may have published
+     * changes that no longer exist.
      */
     private CompletableFuture<Long> id() {
-        Shard home = shards.home();
+        ShardHandle home = shards.home();
         return home.get(ReplicaChanges.ID, Consistency.ONE, deadline())
                 .thenCompose(known -> {
                     if (known != null) {
@@ -149,7 +148,7 @@ public final class ShardFeed implements Watchers.Source {
 
     private CompletableFuture<Found> ask(Part part, Wanted wanted, Consistency consistency, Deadline deadline) {
         try {
-            return shards.shard(part.number()).ask(new Question.Changes(wanted), consistency, deadline);
+            return shards.shard(part.number()).ask(new ShardQuery.Changes(wanted), consistency, deadline);
         } catch (ServiceException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -159,7 +158,8 @@ public final class ShardFeed implements Watchers.Source {
     public CompletableFuture<Long> catchUp() {
         long started = node.machine().nanos();
         Deadline deadline = Deadline.in(CATCH_UP_MILLIS, node.machine());
-        return askAll(deadline, part -> catchUp(part, started, deadline)).handle((all, failure) -> lag.finish(started));
+        return queryAllShards(deadline, part -> catchUp(part, started, deadline))
+                .handle((all, failure) -> lag.finish(started));
     }
 
     /**
@@ -171,20 +171,21 @@ public final class ShardFeed implements Watchers.Source {
     private CompletableFuture<Boolean> catchUp(Part part, long started, Deadline deadline) {
         long timeout = lag.isLagging(part.number()) ? LAGGING_CATCH_UP_MILLIS : CATCH_UP_MILLIS;
         long after = watchers.reached().of(part.slots());
-        Wanted wanted = new Wanted(part.slots(), ALL, after, TOGETHER, 0);
+        Wanted wanted = new Wanted(part.slots(), ALL, after, PAGE_SIZE, 0);
         // A local replica needs only the read index. A quorum query would also append to the log of an idle shard.
         CompletableFuture<Found> current = shards.shard(part.number()) instanceof LocalShard local
                 ? local.upToDate().thenCompose(replica -> replica.changes().find(wanted, node.workers()))
                 : ask(part, wanted, Consistency.QUORUM, deadline);
         return current.handleAsync(
                         (found, failure) -> {
-                            if (failure != null && RemoteShard.refusal(failure).reason() == Reason.MOVED) {
-                                throw RemoteShard.refusal(failure);
+                            if (failure != null
+                                    && RemoteShard.toServiceException(failure).reason() == Reason.MOVED) {
+                                throw RemoteShard.toServiceException(failure);
                             }
                             if (failure != null || !found.isKnown()) {
                                 return false;
                             }
-                            watchers.tell(part.slots(), after, found.changes(), found.reached(), found.whole());
+                            watchers.publish(part.slots(), after, found.changes(), found.reached(), found.whole());
                             lag.confirm(part.number(), started);
                             return true;
                         },
@@ -192,7 +193,10 @@ public final class ShardFeed implements Watchers.Source {
                 .completeOnTimeout(false, timeout, TimeUnit.MILLISECONDS);
     }
 
-    /** Reads a page. A local replica has caught up before; a remote one may be any, so it has to confirm that. */
+    /**
+     * Reads a page. A local replica has already caught up; a remote one could be any replica, so it must confirm that
+     * it has.
+     */
     private CompletableFuture<Found> read(Part part, byte[] prefix, long after, int limit) {
         boolean confirms = !lag.isLagging(part.number()) && !(shards.shard(part.number()) instanceof LocalShard);
         Wanted wanted = new Wanted(part.slots(), prefix, after, limit, 0);
@@ -200,7 +204,7 @@ public final class ShardFeed implements Watchers.Source {
     }
 
     /** Queries all shards, and again if one of them was split meanwhile. */
-    private <T> CompletableFuture<Map<Part, T>> askAll(
+    private <T> CompletableFuture<Map<Part, T>> queryAllShards(
             Deadline deadline, Function<Part, CompletableFuture<T>> question) {
         return Retry.until(
                 deadline,
@@ -210,7 +214,9 @@ public final class ShardFeed implements Watchers.Source {
                     return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
                             .handle((done, failure) -> {
                                 if (failure != null
-                                        && RemoteShard.refusal(failure).reason() == Reason.MOVED) {
+                                        && RemoteShard.toServiceException(failure)
+                                                        .reason()
+                                                == Reason.MOVED) {
                                     return Attempt.retry();
                                 }
                                 Map<Part, T> found = new LinkedHashMap<>();
@@ -218,26 +224,25 @@ public final class ShardFeed implements Watchers.Source {
                                 return Attempt.done(found);
                             });
                 },
-                () -> new ServiceException(Reason.UNAVAILABLE, "a shard is being made; try again"));
+                () -> new ServiceException(Reason.UNAVAILABLE, "a shard is being created; try again"));
     }
 
     @Override
-    public CompletableFuture<Changed> read(Position after, byte[] prefix, int limit) {
+    public CompletableFuture<ChangePage> read(FeedPosition after, byte[] prefix, int limit) {
         int share = Math.max(1, limit / Math.max(1, shards.map().shards().size()));
-        return askAll(deadline(), part -> read(part, prefix, after.of(part.slots()), share))
+        return queryAllShards(deadline(), part -> read(part, prefix, after.of(part.slots()), share))
                 .thenApply(all -> {
                     List<Part> parts = new ArrayList<>(all.keySet());
-                    Collections.shuffle(
-                            parts); // if there is no place for all, it is not always the same that have to wait
+                    Collections.shuffle(parts); // for fairness when not all changes fit
                     List<KeyChange> changes = new ArrayList<>();
-                    Position reached = after;
+                    FeedPosition reached = after;
                     boolean more = false;
                     for (Part part : parts) {
-                        Found found = Objects.requireNonNull(all.get(part), "each has answered");
+                        Found found = Objects.requireNonNull(all.get(part), "every shard has responded");
                         if (!found.isKnown()) {
                             throw new ChangesLostException(
                                     after.of(part.slots()),
-                                    "a cluster remembers for a day what was deleted, if somebody follows it");
+                                    "a cluster retains deletes for a day, and only while its changes are being followed");
                         }
                         if (changes.size() >= limit) {
                             more = true;
@@ -248,30 +253,30 @@ public final class ShardFeed implements Watchers.Source {
                                 .forEach(changes::add);
                         reached = reached.and(part.slots(), found.reached(), found.whole());
                     }
-                    return new Changed(changes, reached, more);
+                    return new ChangePage(changes, reached, more);
                 });
     }
 
-    /** Follows all shards, from the present on until nobody wants to know any more. */
-    private final class Run {
+    /** Follows all shards from their current position until the feed is no longer in use. */
+    private final class Session {
         private final long id;
-        private final CompletableFuture<Position> begun = new CompletableFuture<>();
+        private final CompletableFuture<FeedPosition> begun = new CompletableFuture<>();
         private final Set<Integer> followed = ConcurrentHashMap.newKeySet();
 
-        /** When it was last seen to that a shard has a mark, by its number. */
+        /** When a mark was last ensured, by shard number. */
         private final Map<Integer, Long> marked = new ConcurrentHashMap<>();
 
-        Run(long id) {
+        Session(long id) {
             this.id = id;
         }
 
         void begin() {
-            var unused = askAll(deadline(), this::present).whenComplete((all, failure) -> {
+            var unused = queryAllShards(deadline(), this::currentPosition).whenComplete((all, failure) -> {
                 if (failure != null) {
                     begun.completeExceptionally(ServiceException.cause(failure));
                     return;
                 }
-                Position position = Position.of(id, 0);
+                FeedPosition position = FeedPosition.of(id, 0);
                 for (Map.Entry<Part, Found> one : all.entrySet()) {
                     position = position.and(one.getKey().slots(), one.getValue().reached());
                 }
@@ -281,12 +286,12 @@ public final class ShardFeed implements Watchers.Source {
             });
         }
 
-        /** Where a shard is now, behind a mark. */
-        private CompletableFuture<Found> present(Part part) {
+        /** A shard's current position, after writing a mark if it has none. */
+        private CompletableFuture<Found> currentPosition(Part part) {
             return ask(part, ALL, -1, 1, 0)
                     .thenCompose(found -> found.isKnown()
                             ? CompletableFuture.completedFuture(found)
-                            : mark(part).thenCompose(done -> present(part)));
+                            : mark(part).thenCompose(done -> currentPosition(part)));
         }
 
         private CompletableFuture<Outcome> mark(Part part) {
@@ -294,41 +299,42 @@ public final class ShardFeed implements Watchers.Source {
             return shards.shard(part.number()).execute(ReplicaChanges.mark(), Consistency.QUORUM, deadline());
         }
 
-        /** Answers those whose time is over, and finds new shards. */
+        /** Completes timed-out long polls, and starts following new shards. */
         private void tick() {
-            watchers.endLate();
+            watchers.completeTimedOut();
             if (!watchers.isWanted()) {
                 end(this);
             }
-            if (isPresent(this)) {
+            if (isCurrent(this)) {
                 shards.map().shards().stream()
                         .map(Part::number)
                         .filter(followed::add)
-                        .forEach(this::next);
-                node.machine().after(TICK_MILLIS, this::tick);
+                        .forEach(this::poll);
+                node.machine().schedule(TICK_MILLIS, this::tick);
             }
         }
 
-        /** Asks a shard for what is new, and so on. */
-        private void next(int number) {
+        /** Polls a shard for new changes, in a loop. */
+        private void poll(int number) {
             Part part = shards.map().part(number);
-            if (!isPresent(this) || part == null || part.slots().count() == 0) {
+            if (!isCurrent(this) || part == null || part.slots().count() == 0) {
                 followed.remove(number);
                 return;
             }
             long after = watchers.reached().of(part.slots());
-            var unused = ask(part, ALL, after, TOGETHER, WAIT_MILLIS)
+            var unused = ask(part, ALL, after, PAGE_SIZE, WAIT_MILLIS)
                     .whenCompleteAsync(
                             (found, failure) -> {
                                 if (failure != null) {
-                                    ShardMap unusedMap = shards.refresh(); // it may have been divided
-                                    node.machine().after(PAUSE_MILLIS, () -> next(number));
+                                    ShardMap unusedMap = shards.refresh(); // the shard may have split
+                                    node.machine().schedule(RETRY_DELAY_MILLIS, () -> poll(number));
                                 } else if (!found.isKnown()) {
-                                    end(this); // this node was cut off for a day; whoever asks next begins again
-                                } else if (isPresent(this)) {
-                                    watchers.tell(part.slots(), after, found.changes(), found.reached(), found.whole());
+                                    end(this); // this node was cut off for a day; the next request starts over
+                                } else if (isCurrent(this)) {
+                                    watchers.publish(
+                                            part.slots(), after, found.changes(), found.reached(), found.whole());
                                     markIfDue(part, found);
-                                    next(number);
+                                    poll(number);
                                 }
                             },
                             node.workers());
@@ -337,10 +343,10 @@ public final class ShardFeed implements Watchers.Source {
         private void markIfDue(Part part, Found found) {
             long now = System.nanoTime();
             long since = now - marked.computeIfAbsent(part.number(), unused -> now);
-            boolean isSilent = since > LONG_SILENCE_NANOS;
-            if (isSilent || found.isMarkDue() && since > TimeUnit.MILLISECONDS.toNanos(2 * SPREAD_MILLIS)) {
+            boolean isSilent = since > MAX_MARK_INTERVAL_NANOS;
+            if (isSilent || found.isMarkDue() && since > TimeUnit.MILLISECONDS.toNanos(2 * MARK_JITTER_MILLIS)) {
                 marked.put(part.number(), now);
-                node.machine().after(ThreadLocalRandom.current().nextInt(SPREAD_MILLIS), () -> {
+                node.machine().schedule(ThreadLocalRandom.current().nextInt(MARK_JITTER_MILLIS), () -> {
                     var unused = ask(part, ALL, -1, 1, 0).thenAccept(present -> {
                         if (isSilent || present.isMarkDue()) {
                             var unusedOutcome = mark(part);

@@ -7,7 +7,7 @@ import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.wire.Fields;
 import io.stave.server.replica.Replica;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ShardInfo;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
@@ -19,29 +19,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which shards there are, and which slots each has. Lies in the group of all nodes, under {@link #KEY}. It only tells
- * where to ask: what a shard has it knows by itself, and says so if it is asked for something else.
+ * The shards and their slots, stored in the home group under {@link #KEY}. It is only a routing hint: each shard knows
+ * its own slots and rejects requests for others.
  *
- * @param version of the record; 0 if there is none
- * @param next the number of the next shard: none is used twice
- * @param wanted how many shards there are to be at least; 0 while the group of all nodes has all data
- * @param parts the shards, and the group of all nodes
- * @param leaving the names of nodes that are to have no replicas any more; who joins at an address has another name
+ * @param version the record's version; 0 if there is none
+ * @param next the next shard number; numbers are never reused
+ * @param wanted the minimum number of shards; 0 while the home group holds all data
+ * @param parts the shards and the home group
+ * @param leaving the ids of the nodes being drained. A node that rejoins at the same address has a new id
  */
 public record ShardMap(long version, int next, int wanted, List<Part> parts, List<String> leaving) {
 
-    public static final Key KEY = Key.ofServers("shards");
+    public static final NamespacedKey KEY = NamespacedKey.clusterRecord("shards");
 
-    /** How many nodes have the data of a shard, if there are so many. */
+    /** The replication factor, given enough nodes. */
     public static final int REPLICAS = ShardInfo.REPLICAS;
 
     /**
-     * A group of replicas.
+     * The map's entry for one Raft group.
      *
-     * @param members who votes, as they were known last
-     * @param learners who only has the data, likewise
-     * @param into the shard that is to get its slots from {@code at} on; 0 if none
-     * @param parent from whose data it is being made; 0 when all replicas have theirs
+     * @param members the last known voters
+     * @param learners the last known learners
+     * @param into the shard that a pending split creates from the slots starting at {@code at}; 0 if none
+     * @param parent the shard from whose data its replicas are being created; 0 once all exist
      */
     public record Part(
             int number, Slots slots, List<PeerId> members, List<PeerId> learners, int into, int at, int parent) {
@@ -50,12 +50,12 @@ public record ShardMap(long version, int next, int wanted, List<Part> parts, Lis
             return new Part(number, slots, voters, others, into, at, parent);
         }
 
-        /** The nodes that have its data. */
+        /** The voters and learners. */
         public List<PeerId> all() {
             return Stream.concat(members.stream(), learners.stream()).toList();
         }
 
-        public Part dividing(int other, int from) {
+        public Part splitting(int other, int from) {
             return new Part(number, slots, members, learners, other, from, parent);
         }
 
@@ -63,36 +63,36 @@ public record ShardMap(long version, int next, int wanted, List<Part> parts, Lis
             return new Part(number, left, members, learners, 0, 0, parent);
         }
 
-        public Part grown() {
+        public Part withoutParent() {
             return new Part(number, slots, members, learners, into, at, 0);
         }
     }
 
-    /** All data is in the group of all nodes. */
-    public static final ShardMap WHOLE = new ShardMap(
+    /** The initial map, in which the home group holds all data. */
+    public static final ShardMap UNSHARDED = new ShardMap(
             0,
             GroupContext.HOME + 1,
             0,
             List.of(new Part(GroupContext.HOME, Slots.ALL, List.of(), List.of(), 0, 0, 0)),
             List.of());
 
-    /** The map as a replica of the group of all nodes has it: this one, if nobody has changed it. */
-    ShardMap newest(Replica home) {
+    /** The map stored in a home group replica; this instance if it is unchanged. */
+    ShardMap refreshed(Replica home) {
         Value record = home.get(KEY);
         return record == null || record.version() == version ? this : decode(record.bytes(), record.version());
     }
 
-    /** Whether there are shards, or are to be soon: then what is used together has to lie in one slot. */
-    public boolean isDivided() {
+    /** Whether the cluster is sharded or about to be. Keys that are used together must then be in one slot. */
+    public boolean isSharded() {
         return wanted > 0;
     }
 
-    /** The shards that have data. */
+    /** The groups that own slots. */
     public List<Part> shards() {
         return parts.stream().filter(part -> part.slots().count() > 0).toList();
     }
 
-    /** The number of the group that has a slot. */
+    /** The number of the group that owns a slot. */
     int of(int slot) {
         if (slot != Slots.NO_SLOT) {
             for (Part part : parts) {
@@ -111,7 +111,7 @@ public record ShardMap(long version, int next, int wanted, List<Part> parts, Lis
                 .orElse(null);
     }
 
-    /** The same with one part changed. */
+    /** A copy with one entry changed. */
     public ShardMap with(int number, UnaryOperator<Part> change) {
         return with(parts.stream()
                 .map(part -> part.number() == number ? change.apply(part) : part)
@@ -122,7 +122,7 @@ public record ShardMap(long version, int next, int wanted, List<Part> parts, Lis
         return new ShardMap(version, next, wanted, changed, leaving);
     }
 
-    public ShardMap wanting(int count) {
+    public ShardMap withMinShards(int count) {
         return new ShardMap(version, next, Math.max(wanted, count), parts, leaving);
     }
 
@@ -130,13 +130,13 @@ public record ShardMap(long version, int next, int wanted, List<Part> parts, Lis
         return new ShardMap(version, next, wanted, parts, nodes);
     }
 
-    /** Begins to give the slots of a shard from one on to a new shard. */
-    public ShardMap dividing(int number, int at) {
-        return new ShardMap(version, next + 1, wanted, parts, leaving).with(number, part -> part.dividing(next, at));
+    /** Records the intent to move a shard's slots, starting at {@code at}, to a new shard. */
+    public ShardMap beginSplit(int number, int at) {
+        return new ShardMap(version, next + 1, wanted, parts, leaving).with(number, part -> part.splitting(next, at));
     }
 
-    /** Notes that this is done, and who is in the new shard. */
-    public ShardMap divided(int number, List<PeerId> members, List<PeerId> learners) {
+    /** Records a completed split and the new shard's members. */
+    public ShardMap finishSplit(int number, List<PeerId> members, List<PeerId> learners) {
         List<Part> changed = new ArrayList<>();
         for (Part part : parts) {
             if (part.number() == number) {
@@ -175,7 +175,7 @@ public record ShardMap(long version, int next, int wanted, List<Part> parts, Lis
         try {
             fields = Struct.parseFrom(encoded);
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the record of the shards cannot be read", e);
+            throw new IllegalStateException("cannot decode the shard map", e);
         }
         TreeMap<Integer, Part> parts = new TreeMap<>();
         for (Struct part : Fields.structs(fields, "parts")) {

@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import com.google.protobuf.UnsafeByteOperations;
 import io.stave.server.replica.codec.OutcomeCodec;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.KeyValueService.Consistency;
 import java.io.IOException;
@@ -16,13 +16,13 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Answers what the {@link ShardClient} of another node asks about the groups of which this one has replicas. */
+/** Serves the requests of peers' {@link ShardClient}s from this node's replicas. */
 public final class ShardService implements RpcProcessor<BytesValue> {
 
-    /** What a reply begins with: an answer, or why there is none. */
-    static final byte ANSWERED = 1;
+    /** The first byte of a reply, which is followed by a result or an error. */
+    static final byte OK = 1;
 
-    private static final byte REFUSED = 2;
+    private static final byte ERROR = 2;
 
     private static final Consistency[] LEVELS = Consistency.values();
 
@@ -31,11 +31,10 @@ public final class ShardService implements RpcProcessor<BytesValue> {
     private final @Nullable Messenger messenger;
 
     /**
-     * Creates it.
+     * Creates the service.
      *
-     * @param home the group of all nodes
-     * @param others the replica of a group by its number, if there is one here
-     * @param messenger takes messages; null if nobody does
+     * @param others returns the local replica of a group, or null
+     * @param messenger receives pub/sub messages; null to ignore them
      */
     public ShardService(LocalShard home, IntFunction<@Nullable LocalShard> others, @Nullable Messenger messenger) {
         this.home = home;
@@ -60,10 +59,10 @@ public final class ShardService implements RpcProcessor<BytesValue> {
         return BytesValue.class.getName();
     }
 
-    /** Answers a request; with nothing if this node cannot, and has done nothing. */
+    /** Handles a request. An empty reply means that this node cannot serve it and has done nothing. */
     public CompletableFuture<ByteString> reply(ByteString request) {
-        if (request.size() < ShardClient.HEADER_BYTES || request.byteAt(0) != ShardClient.FORM) {
-            return home.service().reply(request); // A write to the group of all nodes has no header.
+        if (request.size() < ShardClient.HEADER_BYTES || request.byteAt(0) != ShardClient.HEADER_TAG) {
+            return home.service().reply(request); // A write to the home group has no header.
         }
         ByteBuffer header = request.asReadOnlyByteBuffer();
         byte what = header.get(1 + Integer.BYTES);
@@ -80,9 +79,9 @@ public final class ShardService implements RpcProcessor<BytesValue> {
         }
         return switch (what) {
             case ShardClient.WRITE -> shard.service().reply(wanted);
-            case ShardClient.CALL -> Calls.answer(shard, wanted);
+            case ShardClient.CALL -> ProcedureClient.handle(shard, wanted);
             case ShardClient.READ -> answer(shard, wanted);
-            case ShardClient.QUESTION -> answerQuestion(shard, wanted);
+            case ShardClient.QUERY -> handleQuery(shard, wanted);
             case ShardClient.CONFIRM -> confirm(shard);
             default -> CompletableFuture.completedFuture(ByteString.EMPTY);
         };
@@ -90,35 +89,36 @@ public final class ShardService implements RpcProcessor<BytesValue> {
 
     private static CompletableFuture<ByteString> confirm(LocalShard shard) {
         return shard.freshness()
-                .everywhere()
+                .awaitAllReplicas()
                 .handle((done, failure) ->
                         ByteString.copyFrom(failure == null ? new byte[] {1} : encodeError(failure)));
     }
 
-    /** Answers {@link RemoteShard#execute} of another node. */
-    private static CompletableFuture<ByteString> answer(Shard shard, ByteString request) {
-        return reply(
-                request, wanted -> shard.execute(TransactionForm.read(wanted), LEVELS[request.byteAt(0)], soon(shard))
-                        .thenApply(outcome -> OutcomeCodec.encode(Attempt.done(outcome))));
+    /** Serves a peer's {@link RemoteShard#execute}. */
+    private static CompletableFuture<ByteString> answer(ShardHandle shard, ByteString request) {
+        return reply(request, wanted -> shard.execute(
+                        TransactionCodec.read(wanted), LEVELS[request.byteAt(0)], deadline(shard))
+                .thenApply(outcome -> OutcomeCodec.encode(Attempt.done(outcome))));
     }
 
-    /** Answers {@link RemoteShard#ask} of another node. */
-    private static CompletableFuture<ByteString> answerQuestion(Shard shard, ByteString request) {
+    /** Serves a peer's {@link RemoteShard#ask}. */
+    private static CompletableFuture<ByteString> handleQuery(ShardHandle shard, ByteString request) {
         return reply(request, wanted -> {
             try {
-                return answer(shard, Question.decode(wanted), LEVELS[request.byteAt(0)]);
+                return answer(shard, ShardQuery.decode(wanted), LEVELS[request.byteAt(0)]);
             } catch (IOException e) {
                 return CompletableFuture.failedFuture(e);
             }
         });
     }
 
-    private static <T> CompletableFuture<byte[]> answer(Shard shard, Question<T> question, Consistency consistency) {
-        return shard.ask(question, consistency, soon(shard)).thenApply(question::encode);
+    private static <T> CompletableFuture<byte[]> answer(
+            ShardHandle shard, ShardQuery<T> question, Consistency consistency) {
+        return shard.ask(question, consistency, deadline(shard)).thenApply(question::encode);
     }
 
-    private static Deadline soon(Shard shard) {
-        return Deadline.in(RemoteShard.ANSWER_MILLIS, shard.machine());
+    private static Deadline deadline(ShardHandle shard) {
+        return Deadline.in(RemoteShard.RESPONSE_TIMEOUT_MILLIS, shard.machine());
     }
 
     private static CompletableFuture<ByteString> reply(
@@ -130,19 +130,19 @@ public final class ShardService implements RpcProcessor<BytesValue> {
             found = CompletableFuture.failedFuture(e);
         }
         return found.handle(
-                (bytes, failure) -> failure == null ? reply(ANSWERED, bytes) : reply(REFUSED, encodeError(failure)));
+                (bytes, failure) -> failure == null ? reply(OK, bytes) : reply(ERROR, encodeError(failure)));
     }
 
     static byte[] encodeError(Throwable failure) {
-        return OutcomeCodec.encode(Attempt.failed(RemoteShard.refusal(failure)));
+        return OutcomeCodec.encode(Attempt.failed(RemoteShard.toServiceException(failure)));
     }
 
-    static ByteString answered(byte[] answer) {
-        return reply(ANSWERED, answer);
+    static ByteString okReply(byte[] answer) {
+        return reply(OK, answer);
     }
 
-    static ByteString refused(byte[] refusal) {
-        return reply(REFUSED, refusal);
+    static ByteString errorReply(byte[] refusal) {
+        return reply(ERROR, refusal);
     }
 
     private static ByteString reply(byte kind, byte[] bytes) {

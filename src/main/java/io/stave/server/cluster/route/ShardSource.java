@@ -2,28 +2,28 @@ package io.stave.server.cluster.route;
 
 import org.jspecify.annotations.Nullable;
 
-/** The shards as a node reaches them. */
+/** A node's access to the shards, local and remote. */
 public interface ShardSource {
 
-    /** Which there are, as far as is known. */
+    /** The cached shard map. */
     ShardMap map();
 
-    /** Looks whether there is a newer map. */
+    /** Reloads the map if it has changed. */
     ShardMap refresh();
 
-    /** The group of a number, wherever its replicas are. */
-    Shard shard(int number);
+    /** A group by its number, whether local or remote. */
+    ShardHandle shard(int number);
 
-    /** The group of all nodes. */
+    /** The home group. */
     LocalShard home();
 
-    /** The replica of a group that is here; null if there is none, or its data is not to be trusted. */
+    /** The local replica of a group; null if there is none or its data cannot be trusted. */
     @Nullable
     LocalShard local(int number);
 
-    /** What time it is in the log of a group, or was when its leader last said so; 0 if none has. */
+    /** A group's log time, or for a remote group the last one its leader reported; 0 if unknown. */
     long logTime(int number);
 
-    /** The highest version that anything had by then which was written in a group without a replica here. */
+    /** The highest version that a remote group had issued as of its leader's last report. */
     long version(int number);
 }

@@ -4,9 +4,9 @@ import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.error.LogEntryCorruptedException;
 import com.google.protobuf.Struct;
-import io.stave.server.cluster.group.Comparison.Result;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.group.Member;
+import io.stave.server.cluster.group.RaftMember;
+import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.route.ReplicaProtocol.LastEntry;
 import io.stave.server.cluster.wire.ControlMessage;
@@ -55,9 +55,9 @@ public record ShardState(
 
     /** The state of an open replica. */
     public static ShardState of(LocalShard shard) {
-        Member member = shard.member();
-        boolean leads = member.leads();
-        String problem = shard.supervisor().complaint();
+        RaftMember member = shard.member();
+        boolean leads = member.isLeader();
+        String problem = shard.supervisor().reportedProblem();
         return new ShardState(
                 shard.context().number(),
                 member.self(),
@@ -70,14 +70,16 @@ public record ShardState(
                 member.applied(),
                 member.replica().slots().count(),
                 shard.bytes(),
-                problem.isEmpty() ? "" : GroupContext.title(shard.context().number()) + ": " + problem,
+                problem.isEmpty()
+                        ? ""
+                        : GroupContext.displayName(shard.context().number()) + ": " + problem,
                 shard.supervisor().isStopped(),
                 shard.context().comparison().last(),
                 member.receivedBytes(),
                 true);
     }
 
-    private static @Nullable LogId lastEntry(Member member) {
+    private static @Nullable LogId lastEntry(RaftMember member) {
         try {
             return member.epoch().last();
         } catch (LogEntryCorruptedException e) {

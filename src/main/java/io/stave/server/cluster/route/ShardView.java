@@ -3,7 +3,7 @@ package io.stave.server.cluster.route;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.group.Member;
+import io.stave.server.cluster.group.RaftMember;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.service.ShardInfo;
 import java.util.Comparator;
@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who is in which group at one moment, as the nodes have said last: for those who decide about the cluster, and for
- * people.
+ * A point-in-time view of every group's membership, built from the nodes' latest reports. Used by the controller and
+ * for status output.
  */
 public final class ShardView {
 
@@ -28,11 +28,11 @@ public final class ShardView {
     private final Map<Integer, ShardState> leaders = new HashMap<>();
 
     /**
-     * Creates it.
+     * Creates a view.
      *
-     * @param voters who votes in the group of all nodes
-     * @param learners who only has its data
-     * @param replicas what the nodes that answer have
+     * @param voters the home group's voters
+     * @param learners the home group's learners
+     * @param replicas the replicas of each responding node
      */
     public ShardView(List<PeerId> voters, List<PeerId> learners, Map<Endpoint, List<ShardState>> replicas) {
         this.voters = voters;
@@ -49,8 +49,8 @@ public final class ShardView {
                 });
     }
 
-    /** What is known now on a node that is in the group of all nodes. */
-    public static ShardView of(Member home, Map<Endpoint, List<ShardState>> replicas) {
+    /** The current view of a home group member. */
+    public static ShardView of(RaftMember home, Map<Endpoint, List<ShardState>> replicas) {
         return new ShardView(home.voters(), home.learners(), replicas);
     }
 
@@ -58,36 +58,36 @@ public final class ShardView {
         return replicas;
     }
 
-    public boolean answers(Endpoint node) {
+    public boolean responds(Endpoint node) {
         return replicas.containsKey(node);
     }
 
-    /** How many of those who vote in a group answer; 0 if nobody leads it. */
-    int answeringVoters(int number) {
-        return (int) group(number).stream()
-                .filter(member -> answers(member.getEndpoint()))
+    /** How many of a group's voters respond; 0 if it has no leader. */
+    int respondingVoters(int number) {
+        return (int) voters(number).stream()
+                .filter(member -> responds(member.getEndpoint()))
                 .count();
     }
 
-    public boolean mostAnswer(List<Endpoint> nodes) {
-        return nodes.stream().filter(this::answers).count() > nodes.size() / 2;
+    public boolean majorityResponds(List<Endpoint> nodes) {
+        return nodes.stream().filter(this::responds).count() > nodes.size() / 2;
     }
 
-    /** Who votes in a group; empty if nobody leads it, or it is not known. */
-    public List<PeerId> group(int number) {
+    /** A group's voters; empty if no leader is known. */
+    public List<PeerId> voters(int number) {
         ShardState leader = leaders.get(number);
         return number == GroupContext.HOME ? voters : leader == null ? List.of() : leader.members();
     }
 
-    /** Who has its data and does not vote. */
+    /** A group's learners; empty if no leader is known. */
     public List<PeerId> learners(int number) {
         ShardState leader = leaders.get(number);
         return number == GroupContext.HOME ? learners : leader == null ? List.of() : leader.learners();
     }
 
-    /** Both. */
+    /** A group's voters and learners. */
     public List<PeerId> all(int number) {
-        return Stream.concat(group(number).stream(), learners(number).stream()).toList();
+        return Stream.concat(voters(number).stream(), learners(number).stream()).toList();
     }
 
     public @Nullable ShardState leader(int number) {
@@ -101,46 +101,46 @@ public final class ShardView {
     }
 
     /**
-     * Says where a shard is. The map would not do: it is not brought up to date before all replicas are in their
-     * places.
+     * Describes a shard's placement. The shard map is not enough, since it is updated only once all replicas are in
+     * place.
      *
-     * @param known who leads it, as its replica on this node knows; null if there is none, or it does not know
+     * @param known the leader according to the local replica; null if there is none or it does not know
      */
     ShardInfo describe(Part part, @Nullable PeerId known) {
         ShardState said = leaders.get(part.number());
         PeerId leader = known == null && said != null ? said.name() : known;
-        boolean isKnown = !group(part.number()).isEmpty();
+        boolean isKnown = !voters(part.number()).isEmpty();
         Set<String> nodes = new LinkedHashSet<>();
         if (leader != null) {
             nodes.add(leader.getEndpoint().toString());
         }
-        addTo(nodes, isKnown ? group(part.number()) : part.members(), part);
+        addTo(nodes, isKnown ? voters(part.number()) : part.members(), part);
         int voters = nodes.size();
         addTo(nodes, isKnown ? learners(part.number()) : part.learners(), part);
         return new ShardInfo(part.number(), part.slots(), leader != null, List.copyOf(nodes), voters);
     }
 
-    /** Who has lost its replica does not count, though the others may still have to give it up. */
+    /** Skips members that have lost their replica, even if the group has not removed them yet. */
     private void addTo(Set<String> nodes, List<PeerId> members, Part part) {
         members.stream()
                 .filter(member -> part.number() == GroupContext.HOME || !isMissing(member, part))
                 .forEach(member -> nodes.add(member.getEndpoint().toString()));
     }
 
-    /** Whether the node of a member answers and does not have that replica, or none that can be trusted. */
+    /** Whether a member's node responds but has no such replica, or none that can be trusted. */
     public boolean isMissing(PeerId member, Part part) {
         Optional<ShardState> there = replica(member.getEndpoint(), part.number());
-        return answers(member.getEndpoint())
+        return responds(member.getEndpoint())
                 && (there.isEmpty()
                         || there.get().stopped()
                         || !there.get().name().equals(member));
     }
 
     /**
-     * What is left of a group that nobody leads, the replica with the most first. One that follows somebody does not
-     * say what it has last: then it is led, though the leader's node may not answer.
+     * The surviving replicas of a leaderless group, most up to date first. A replica that has a leader reports no last
+     * entry, so the group then counts as led even if the leader's node does not respond.
      */
-    public List<ShardState> left(int number) {
+    public List<ShardState> survivors(int number) {
         boolean isLed = leaders.containsKey(number)
                 || replicas.values().stream()
                         .flatMap(List::stream)
@@ -161,27 +161,26 @@ public final class ShardView {
     }
 
     /**
-     * Whether most of those are lost who vote in a group. One that only does not answer, or is opening its replica, may
-     * vote again.
+     * Whether a group has permanently lost its quorum. A voter that is merely unresponsive or still opening may return.
      *
-     * @param replica says who votes
-     * @param nodes that may answer again
+     * @param replica supplies the group's configuration
+     * @param nodes the nodes that may respond again
      */
-    public boolean isLost(Part part, ShardState replica, Set<Endpoint> nodes) {
+    public boolean hasLostQuorum(Part part, ShardState replica, Set<Endpoint> nodes) {
         List<PeerId> voters = replica.members();
         long left = voters.stream()
-                .filter(member -> answers(member.getEndpoint())
-                        ? !isMissing(member, part) || mayBeMade(member, part)
+                .filter(member -> responds(member.getEndpoint())
+                        ? !isMissing(member, part) || canBeCreatedFromParent(member, part)
                         : nodes.contains(member.getEndpoint()))
                 .count();
         return left <= voters.size() / 2;
     }
 
     /**
-     * Whether a new shard's replica may still have to be made from the data that its node has of the parent. One that
-     * is there and not to be trusted never is.
+     * Whether a new shard's replica can still be created from its node's copy of the parent. An existing but untrusted
+     * replica never is.
      */
-    public boolean mayBeMade(PeerId member, Part part) {
+    public boolean canBeCreatedFromParent(PeerId member, Part part) {
         return replica(member.getEndpoint(), part.number()).isEmpty()
                 && (part.parent() == GroupContext.HOME
                         ? all(GroupContext.HOME).contains(member)

@@ -3,12 +3,12 @@ package io.stave.server.cluster.route;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.group.Leadership;
+import io.stave.server.cluster.group.LeaderTracker;
 import io.stave.server.cluster.group.NodeContext;
-import io.stave.server.cluster.node.KnownLogs;
+import io.stave.server.cluster.node.RemoteLogPositions;
 import io.stave.server.cluster.route.ShardMap.Part;
-import io.stave.server.cluster.wire.Control;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.ControlPlane;
+import io.stave.server.cluster.wire.PeerNetwork;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ShardInfo;
 import java.nio.file.Path;
@@ -23,46 +23,46 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shards of the cluster as this node reaches them: those whose replicas are {@linkplain LocalShards here}, and the
- * others.
+ * This node's registry of shards: the {@linkplain LocalShards local replicas}, proxies for the remote shards, and the
+ * cached shard map.
  */
 public final class Shards implements ShardSource, AutoCloseable {
 
-    /** A node counts as answering for three seconds, and its answer may have taken one more. */
-    private static final long OLDEST_REPORT_MILLIS = 4_000;
+    /** A node counts as responding for three seconds, and its report may have taken one more to arrive. */
+    private static final long MAX_REPORT_AGE_MILLIS = 4_000;
 
     private final Endpoint self;
-    private final Network network;
+    private final PeerNetwork network;
     private final Runnable check;
     private final LocalShards here;
     private final LocalShard home;
     private final Messenger messenger;
-    private final ConcurrentMap<Integer, RemoteShard> elsewhere = new ConcurrentHashMap<>();
+    private final ConcurrentMap<Integer, RemoteShard> remoteShards = new ConcurrentHashMap<>();
 
-    /** Who leads the others, as their nodes have said. */
-    private final ConcurrentMap<Integer, Leadership> leaderships = new ConcurrentHashMap<>();
+    /** The leaders of remote shards, as reported by peers. */
+    private final ConcurrentMap<Integer, LeaderTracker> leaderships = new ConcurrentHashMap<>();
 
-    private volatile ShardMap map = ShardMap.WHOLE;
+    private volatile ShardMap map = ShardMap.UNSHARDED;
 
-    /** The other nodes in the region of this one. */
+    /** The peers in this node's region. */
     private volatile Set<Endpoint> near = Set.of();
 
-    /** What each node that answers has said last of its replicas. */
+    /** The latest replica states of each responding node. */
     private volatile Map<Endpoint, List<ShardState>> replicas = Map.of();
 
-    /** The other nodes that answer. */
+    /** The responding peers. */
     private volatile List<Endpoint> others = List.of();
 
-    private final KnownLogs logs = new KnownLogs();
+    private final RemoteLogPositions logs = new RemoteLogPositions();
 
     /**
-     * Starts the group of all nodes, and in the background the others.
+     * Starts the home group, and the local shard replicas in the background.
      *
-     * @param root the directory of this node's part of the cluster
-     * @param check throws where this node must not answer anybody
-     * @param disconnect ends the connections from other nodes
+     * @param root the node's cluster directory
+     * @param check throws if this node must not serve requests
+     * @param disconnect closes the inbound peer connections
      */
-    public Shards(Path root, PeerId self, NodeContext node, Network network, Runnable check, Runnable disconnect) {
+    public Shards(Path root, PeerId self, NodeContext node, PeerNetwork network, Runnable check, Runnable disconnect) {
         this.self = self.getEndpoint();
         this.network = network;
         this.check = check;
@@ -93,15 +93,15 @@ public final class Shards implements ShardSource, AutoCloseable {
     @Override
     public ShardMap refresh() {
         try {
-            map = map.newest(home.member().replica());
+            map = map.refreshed(home.member().replica());
         } catch (ServiceException e) {
-            // The store is being opened again.
+            // The store is being reopened.
         }
         return map;
     }
 
     @Override
-    public Shard shard(int number) {
+    public ShardHandle shard(int number) {
         LocalShard local = local(number);
         if (local != null && local.isMember()) {
             return local;
@@ -117,7 +117,7 @@ public final class Shards implements ShardSource, AutoCloseable {
     }
 
     private RemoteShard remote(int number) {
-        return elsewhere.computeIfAbsent(
+        return remoteShards.computeIfAbsent(
                 number,
                 unused -> new RemoteShard(
                         new ShardClient(network::call, number),
@@ -132,8 +132,8 @@ public final class Shards implements ShardSource, AutoCloseable {
         return part == null ? 0 : part.members().size();
     }
 
-    private Leadership leadership(int number) {
-        return leaderships.computeIfAbsent(number, unused -> new Leadership(new PeerId(self, 0), number));
+    private LeaderTracker leadership(int number) {
+        return leaderships.computeIfAbsent(number, unused -> new LeaderTracker(new PeerId(self, 0), number));
     }
 
     private List<Endpoint> nodes(int number) {
@@ -147,23 +147,22 @@ public final class Shards implements ShardSource, AutoCloseable {
                         .toList();
     }
 
-    /** {@return the way to those who listen on other nodes} */
     public Messenger messenger() {
         return messenger;
     }
 
-    /** Says which other nodes are in the region of this one, to be asked first for what may be old. */
+    /** Sets the peers in this node's region, which stale reads try first. */
     public void near(Set<Endpoint> nodes) {
         near = nodes;
     }
 
-    /** Takes note of what the nodes that answer have said of their replicas. */
+    /** Records the replica states that the responding nodes have reported. */
     public void replicas(Map<Endpoint, List<ShardState>> said) {
         replicas = said;
         others = said.keySet().stream().filter(node -> !node.equals(self)).toList();
         for (LocalShard shard : here.all()) {
-            // The engine says when a leader is lost, but only once, and only to who votes.
-            if (!shard.member().votes() || !shard.member().isLed()) {
+            // JRaft reports a lost leader only once, and only to voters.
+            if (!shard.member().isVoter() || !shard.member().hasLeader()) {
                 forgetLostLeader(shard.context().number(), shard.context().leadership(), said);
             }
         }
@@ -172,36 +171,36 @@ public final class Shards implements ShardSource, AutoCloseable {
                 .flatMap(List::stream)
                 .filter(replica -> replica.leads()
                         && (replica.logTime() != 0 || node.clock().isKnown()))
-                .filter(leader -> !hasGivenSlots(leader))
-                .forEach(leader -> logs.heard(
+                .filter(leader -> !hasUnmappedSplit(leader))
+                .forEach(leader -> logs.update(
                         leader.number(),
-                        // The first release does not say it, for there it is the time of day of the report.
-                        leader.logTime() != 0 ? leader.logTime() : node.clock().millis() - OLDEST_REPORT_MILLIS,
+                        // The first release reports no log time, since there it equals the wall clock.
+                        leader.logTime() != 0 ? leader.logTime() : node.clock().millis() - MAX_REPORT_AGE_MILLIS,
                         node.epoch().get(),
                         leader.applied(),
                         node.handOffs().contact(leader.number()).isInDoubt()));
     }
 
     /**
-     * Whether a shard was divided of which this node's map does not say so yet. What it has written since says nothing
-     * of the keys that it gave away: their versions go on in another log.
+     * Whether a shard has split but this node's map does not show it yet. Its position then says nothing about the
+     * split-off keys, whose versions continue in another log.
      */
-    private boolean hasGivenSlots(ShardState replica) {
+    private boolean hasUnmappedSplit(ShardState replica) {
         Part part = map().part(replica.number());
         return part != null
                 && replica.slots() != 0
                 && replica.slots() < part.slots().count();
     }
 
-    /** Else the shard would count as led for ever, and nobody could have it go on without the nodes that are lost. */
-    private static void forgetLostLeader(int number, Leadership known, Map<Endpoint, List<ShardState>> said) {
+    /** Otherwise the shard would appear to have a leader forever, and could never be recovered. */
+    private static void forgetLostLeader(int number, LeaderTracker known, Map<Endpoint, List<ShardState>> said) {
         long term = known.term();
         PeerId leader = known.leader();
         if (leader != null
                 && said.getOrDefault(leader.getEndpoint(), List.of()).stream()
                         .noneMatch(
                                 replica -> replica.number() == number && (replica.leads() || replica.term() < term))) {
-            known.ends(term);
+            known.onLeaderLost(term);
         }
     }
 
@@ -209,7 +208,7 @@ public final class Shards implements ShardSource, AutoCloseable {
     public long logTime(int number) {
         LocalShard local = local(number);
         if (local != null && local.isMember()) {
-            return local.context().clock().ofEntry();
+            return local.context().clock().entryTime();
         }
         return logs.time(number);
     }
@@ -219,7 +218,7 @@ public final class Shards implements ShardSource, AutoCloseable {
         return logs.version(number);
     }
 
-    /** Which shards there are, and where. */
+    /** The shards and their placement. */
     public List<ShardInfo> list() {
         ShardView view = ShardView.of(home.member(), replicas);
         return map.shards().stream().map(part -> describe(part, view)).toList();
@@ -227,7 +226,7 @@ public final class Shards implements ShardSource, AutoCloseable {
 
     private ShardInfo describe(Part part, ShardView view) {
         LocalShard local = part.number() == GroupContext.HOME ? home : here.get(part.number());
-        // One that was given up, or has no data yet, does not know.
+        // A replica that was removed, or has no data yet, does not know the leader.
         return view.describe(
                 part,
                 local != null && (local == home || local.isMember())
@@ -240,37 +239,37 @@ public final class Shards implements ShardSource, AutoCloseable {
         return local == null ? leadership(number).leader() : local.member().leader();
     }
 
-    /** The replicas on this node, but for that of the group of all nodes. */
+    /** The local replicas, excluding the home group's. */
     public Collection<LocalShard> here() {
         return here.all();
     }
 
-    /** For how many milliseconds the replicas that are here may have missed writes. */
+    /** The highest staleness of any local replica, in milliseconds. */
     public long lag() {
         return map.shards().stream()
-                .map(part -> local(part.number())) // Others answer for those whose data is not to be trusted.
+                .map(part -> local(part.number())) // Peers serve the shards whose local data cannot be trusted.
                 .filter(shard -> shard != null && shard.isMember())
                 .mapToLong(shard -> shard.freshness().lag())
                 .max()
                 .orElse(0);
     }
 
-    /** Takes note of who leads a shard. */
-    public void leads(int number, PeerId leader, long term) {
+    /** Records a shard's leader as reported by a peer. */
+    public void onLeaderReported(int number, PeerId leader, long term) {
         LocalShard local = here.get(number);
-        (local == null ? leadership(number) : local.context().leadership()).begins(leader, term);
+        (local == null ? leadership(number) : local.context().leadership()).onLeaderElected(leader, term);
     }
 
     /**
-     * Why this node should not be relied on yet after its start, for what is lost with another one might not be here;
-     * null if it can be.
+     * Why this node is not ready after startup; null if it is. Until it has all its replicas, losing another node might
+     * be unsafe.
      */
-    public @Nullable String missing() {
-        if (!home.freshness().hasBeenCurrent(home.member())) {
-            return "this node does not know yet what has happened lately";
+    public @Nullable String notReadyReason() {
+        if (!home.freshness().hasCaughtUp(home.member())) {
+            return "this node has not caught up with the leader yet";
         }
         ShardMap now = refresh();
-        if (!now.isDivided()) {
+        if (!now.isSharded()) {
             return null;
         }
         String problem = here.problem();
@@ -280,55 +279,56 @@ public final class Shards implements ShardSource, AutoCloseable {
         ShardView view = ShardView.of(home.member(), replicas);
         int wanted = Math.min(ShardMap.REPLICAS, possibleVoters(view));
         long incomplete = now.shards().stream()
-                .filter(part -> view.answeringVoters(part.number()) < wanted
+                .filter(part -> view.respondingVoters(part.number()) < wanted
                         || part.all().stream()
                                         .anyMatch(member -> member.getEndpoint().equals(self))
                                 && !isComplete(here.get(part.number())))
                 .count();
         return incomplete == 0
                 ? null
-                : "this node is getting its part of " + incomplete + (incomplete == 1 ? " shard" : " shards");
+                : "this node is waiting for the replicas of " + incomplete + (incomplete == 1 ? " shard" : " shards");
     }
 
     /**
-     * How many nodes there are now that may vote in a shard, this one included if it is to: a lost one may be replaced.
+     * The number of responding nodes, including this one, that may be shard voters. A lost voter can be replaced by
+     * one.
      */
     private int possibleVoters(ShardView view) {
         Regions regions = Regions.read(home.member().replica());
         return (int) home.member().members().stream()
-                .filter(member -> regions.votes(member) && view.answers(member.getEndpoint()))
+                .filter(member -> regions.votes(member) && view.responds(member.getEndpoint()))
                 .count();
     }
 
     private static boolean isComplete(@Nullable LocalShard shard) {
         return shard != null
-                && shard.member().isLed()
+                && shard.member().hasLeader()
                 && shard.member().members().contains(shard.context().self());
     }
 
-    /** All replicas on this node. */
-    public Stream<LocalShard> allHere() {
+    /** The local replicas, including the home group's. */
+    public Stream<LocalShard> allLocal() {
         return Stream.concat(Stream.of(home), here.all().stream());
     }
 
-    /** Has all groups on this node forget who led them, and listen to nobody of an earlier epoch. */
-    public void begin() {
-        leaderships.values().forEach(Leadership::forget);
-        allHere().forEach(shard -> {
+    /** Makes all groups forget their leader, and fences off leaders of earlier epochs. */
+    public void beginEpoch() {
+        leaderships.values().forEach(LeaderTracker::forget);
+        allLocal().forEach(shard -> {
             shard.context().leadership().forget();
             shard.member().epoch().begin();
         });
     }
 
-    /** Has this node take no part any more. */
+    /** Stops this node's participation in all groups. */
     public void leave() {
-        allHere().forEach(shard -> shard.supervisor().leave());
+        allLocal().forEach(shard -> shard.supervisor().leave());
     }
 
-    /** To be called once a second. */
-    public void watch() {
-        here.watch(refresh().isDivided());
-        elsewhere.values().forEach(RemoteShard::watch);
+    /** Called once per second. */
+    public void tick() {
+        here.tick(refresh().isSharded());
+        remoteShards.values().forEach(RemoteShard::tick);
     }
 
     /** The state of every replica here, for this node's report. */
@@ -337,7 +337,7 @@ public final class Shards implements ShardSource, AutoCloseable {
     }
 
     /** Registers the handlers of {@link ReplicaProtocol}. */
-    public void serve(Control control) {
+    public void serve(ControlPlane control) {
         here.serve(control);
     }
 

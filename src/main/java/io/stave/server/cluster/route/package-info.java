@@ -1,6 +1,6 @@
 /**
- * Which shard has a key, and who leads it, here or elsewhere: {@link io.stave.server.cluster.route.Router} passes each
- * request to its {@link io.stave.server.cluster.route.Shard}.
+ * Request routing: which shard owns a key, and which node leads it. {@link io.stave.server.cluster.route.Router} passes
+ * each request to its {@link io.stave.server.cluster.route.ShardHandle}.
  */
 @NullMarked
 package io.stave.server.cluster.route;

@@ -3,8 +3,8 @@ package io.stave.server.cluster.wire;
 import com.google.protobuf.Struct;
 
 /**
- * The body of a {@link Control} request or response: a record with {@code encode} and a static {@code decode}. Only
- * these two methods know the field names, which are part of the released wire format.
+ * The body of a {@link ControlPlane} request or response: a record with {@code encode} and a static {@code decode}.
+ * Only these two methods know the field names, which are part of the released wire format.
  */
 public interface ControlMessage {
 

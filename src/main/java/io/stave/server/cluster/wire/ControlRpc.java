@@ -4,7 +4,7 @@ import com.google.protobuf.Struct;
 import java.util.function.Function;
 
 /**
- * One kind of {@link Control} request: its name on the wire, and the types of its request and response.
+ * One kind of {@link ControlPlane} request: its name on the wire, and the types of its request and response.
  *
  * @param request decodes a request
  * @param response decodes a response

@@ -10,7 +10,7 @@ public final class Fields {
 
     private Fields() {}
 
-    /** Makes a struct from names, each followed by its text, number, boolean, struct or list of those. */
+    /** Builds a struct from alternating names and values: strings, numbers, booleans, structs or lists of those. */
     public static Struct of(Object... namesAndValues) {
         Struct.Builder fields = Struct.newBuilder();
         for (int i = 0; i < namesAndValues.length; i += 2) {
@@ -50,12 +50,12 @@ public final class Fields {
         return fields.getFieldsOrDefault(name, Value.getDefaultInstance());
     }
 
-    /** The text of a field; empty if there is none. */
+    /** A string field; empty if missing. */
     public static String text(Struct fields, String name) {
         return get(fields, name).getStringValue();
     }
 
-    /** The whole number of a field; 0 if there is none. */
+    /** An integer field; 0 if missing. */
     public static long number(Struct fields, String name) {
         return (long) get(fields, name).getNumberValue();
     }
@@ -64,7 +64,7 @@ public final class Fields {
         return get(fields, name).getBoolValue();
     }
 
-    /** A nested struct; empty if there is none. */
+    /** A nested struct; empty if missing. */
     public static Struct struct(Struct fields, String name) {
         return get(fields, name).getStructValue();
     }

@@ -32,40 +32,39 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings files of another node to a directory, and goes on where an earlier transfer was ended, whatever ended it and
- * whoever has the files now: they are kept by their {@link FileDigest}, not by their names.
+ * A resumable download of a peer's files into a directory. Files are stored under their {@link FileDigest} rather than
+ * their names, so a transfer can resume after any interruption, even from a different peer.
  *
- * <p>Each file grows from its beginning, so that its length says how much has come. It gets its name when it is whole
- * and forced. A power cut may take what was not, and a disk may damage the rest: so all files are read once more at the
- * end, and those that are wrong are brought again.
+ * <p>Each file is written sequentially, so its length shows the progress, and is renamed once it is complete and
+ * synced. A power failure may lose unsynced data and a disk may corrupt the rest, so all files are verified at the end
+ * and bad ones are downloaded again.
  */
 public final class FileTransfer {
 
-    /** Another node, which answers as the engine's {@code FileService} does. */
+    /** A peer that responds like JRaft's {@code FileService}. */
     @FunctionalInterface
     public interface Source {
-        void ask(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> answer);
+        void request(GetFileRequest.Builder request, RpcResponseClosure<GetFileResponse> answer);
     }
 
     /**
-     * A file of the other node.
+     * A file on the peer.
      *
-     * @param digest empty if its release does not say it. Then nobody knows whether it is the same file as before, and
-     *     it is brought from the beginning
+     * @param digest empty if the peer's release sends none, in which case the download cannot be resumed
      */
-    public record Wanted(String name, Optional<FileDigest> digest) {
+    public record RemoteFile(String name, Optional<FileDigest> digest) {
 
-        public static Wanted of(LocalSnapshotPbMeta.File file) {
-            return new Wanted(file.getName(), FileDigest.parse(file.getMeta().getChecksum()));
+        public static RemoteFile of(LocalSnapshotPbMeta.File file) {
+            return new RemoteFile(
+                    file.getName(), FileDigest.parse(file.getMeta().getChecksum()));
         }
 
-        /** By what name it is kept here. */
-        private String kept() {
+        private String localName() {
             return digest.map(FileDigest::content).orElse(name.replace('/', '_'));
         }
     }
 
-    /** The other node does not answer, or not as it should. */
+    /** Thrown when the peer does not respond, or sends bad data. */
     public static final class SourceException extends Exception {
         private static final long serialVersionUID = 1;
 
@@ -74,31 +73,31 @@ public final class FileTransfer {
         }
     }
 
-    /** Ends the name of a file that is not whole. */
+    /** The suffix of an incomplete file. */
     private static final String PART = ".part";
 
-    /** To force more at once would hold up others who force their files. */
-    private static final long FORCED_BYTES = 16 << 20;
+    /** Syncing more at once would delay other fsyncs. */
+    private static final long SYNC_INTERVAL_BYTES = 16 << 20;
 
-    /** How long to wait while one of the nodes has no time for this. */
-    private static final int PAUSE_MILLIS = 100;
+    /** The delay while either node is throttling the transfer. */
+    private static final int RETRY_DELAY_MILLIS = 100;
 
-    private static final Executor LATER =
-            CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run);
+    private static final Executor RETRY_EXECUTOR =
+            CompletableFuture.delayedExecutor(RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS, Runnable::run);
 
     private final Path directory;
     private final Source source;
     private final SnapshotThrottle pace;
-    private final TransferWindow window =
-            new TransferWindow((int) (Network.MOST_QUEUED / 4 / TransferPace.PIECE), System.nanoTime());
+    private final TransferWindow window = new TransferWindow(
+            (int) (PeerNetwork.MAX_QUEUE_BYTES / 4 / TransferThrottle.CHUNK_BYTES), System.nanoTime());
 
-    private volatile boolean ended;
+    private volatile boolean cancelled;
 
     /**
-     * Creates it, for one call of {@link #bring}.
+     * Creates a transfer for a single call of {@link #download}.
      *
-     * @param directory has nothing but such files
-     * @param pace how fast this node takes data
+     * @param directory must contain only downloaded files
+     * @param pace throttles the download
      */
     public FileTransfer(Path directory, Source source, SnapshotThrottle pace) {
         this.directory = directory;
@@ -106,41 +105,41 @@ public final class FileTransfer {
         this.pace = pace;
     }
 
-    /** Ends it soon. What has come stays. */
+    /** Stops the transfer soon. Downloaded data is kept. */
     public synchronized void cancel() {
-        ended = true;
+        cancelled = true;
         notifyAll();
     }
 
     private void checkCancelled() {
-        if (ended) {
-            throw new CancellationException("the transfer was ended");
+        if (cancelled) {
+            throw new CancellationException("the transfer was cancelled");
         }
     }
 
-    /** Where a file lies when it has come. */
-    public Path path(Wanted file) {
-        return directory.resolve(file.kept());
+    /** The path of a completely downloaded file. */
+    public Path path(RemoteFile file) {
+        return directory.resolve(file.localName());
     }
 
-    private Path part(Wanted file) {
-        return directory.resolve(file.kept() + PART);
+    private Path part(RemoteFile file) {
+        return directory.resolve(file.localName() + PART);
     }
 
-    /** How many bytes of some files are here. */
-    public long arrived(Collection<Wanted> files) throws IOException {
+    /** How many bytes of these files have been downloaded. */
+    public long downloadedBytes(Collection<RemoteFile> files) throws IOException {
         long bytes = 0;
-        for (Wanted file : files) {
+        for (RemoteFile file : files) {
             Path there = Files.exists(path(file)) ? path(file) : part(file);
             bytes += Files.exists(there) ? Files.size(there) : 0;
         }
         return bytes;
     }
 
-    /** Deletes what is of no use for some files. */
-    public void keepOnly(Collection<Wanted> files) throws IOException {
+    /** Deletes everything that cannot be reused for these files. */
+    public void keepOnly(Collection<RemoteFile> files) throws IOException {
         Set<Path> useful = new HashSet<>();
-        for (Wanted file : files) {
+        for (RemoteFile file : files) {
             if (file.digest().isPresent()) {
                 useful.add(path(file));
                 useful.add(part(file));
@@ -156,30 +155,30 @@ public final class FileTransfer {
     }
 
     /**
-     * Returns when all files are here, whole and forced.
+     * Downloads files, and returns once all are complete and synced.
      *
-     * @param wanted several of which may be the same
-     * @throws SourceException if the other node does not give them
-     * @throws IOException if this node's disk does not take them
+     * @param wanted may include files with the same content
+     * @throws SourceException if the peer fails to deliver them
+     * @throws IOException if they cannot be written locally
      * @throws CancellationException after {@link #cancel}
      */
-    public void bring(Collection<Wanted> wanted) throws IOException, SourceException {
-        Collection<Wanted> files = wanted.stream()
+    public void download(Collection<RemoteFile> wanted) throws IOException, SourceException {
+        Collection<RemoteFile> files = wanted.stream()
                 .collect(Collectors.toMap(this::path, file -> file, (one, same) -> one))
                 .values();
         try {
-            Set<Wanted> verified = new HashSet<>();
-            Set<Wanted> damaged = new HashSet<>();
+            Set<RemoteFile> verified = new HashSet<>();
+            Set<RemoteFile> damaged = new HashSet<>();
             while (verified.size() < files.size()) {
                 fetch(files.stream().filter(file -> !Files.exists(path(file))).iterator());
-                for (Wanted file : files) {
+                for (RemoteFile file : files) {
                     checkCancelled();
-                    if (verified.contains(file) || isRight(file)) {
+                    if (verified.contains(file) || matchesDigest(file)) {
                         verified.add(file);
                     } else if (damaged.add(file)) {
                         Files.delete(path(file));
                     } else {
-                        throw new SourceException(file.name() + " is not what the other node says");
+                        throw new SourceException(file.name() + " does not match the peer's digest");
                     }
                 }
             }
@@ -189,7 +188,7 @@ public final class FileTransfer {
         }
     }
 
-    private boolean isRight(Wanted file) throws IOException {
+    private boolean matchesDigest(RemoteFile file) throws IOException {
         return file.digest().isEmpty()
                 || file.digest()
                         .get()
@@ -197,29 +196,29 @@ public final class FileTransfer {
                         .equals(FileDigest.of(path(file)).content());
     }
 
-    private void fetch(Iterator<Wanted> files) throws IOException, SourceException {
-        Deque<Piece> underWay = new ArrayDeque<>();
-        Arriving last = null;
+    private void fetch(Iterator<RemoteFile> files) throws IOException, SourceException {
+        Deque<ChunkRequest> underWay = new ArrayDeque<>();
+        PartialFile last = null;
         try {
             while (true) {
                 while (underWay.size() < window.size()) {
                     if (last != null && last.hasMore()) {
-                        underWay.add(last.ask());
+                        underWay.add(last.requestNext());
                     } else if (files.hasNext()) {
-                        last = new Arriving(files.next());
+                        last = new PartialFile(files.next());
                     } else {
                         break;
                     }
                 }
-                Piece first = underWay.peek();
+                ChunkRequest first = underWay.peek();
                 if (first == null) {
                     return;
                 }
-                first.file.append(first.answer());
+                first.file.append(first.await());
                 underWay.removeFirst();
             }
         } finally {
-            for (Piece piece : underWay) {
+            for (ChunkRequest piece : underWay) {
                 piece.file.channel.close();
             }
             if (last != null) {
@@ -228,46 +227,47 @@ public final class FileTransfer {
         }
     }
 
-    /** A file that is not whole yet. */
-    private final class Arriving {
+    /** A file that is being downloaded. */
+    private final class PartialFile {
 
-        private final Wanted file;
+        private final RemoteFile file;
         private final FileChannel channel;
 
-        /** Where its content ends. */
+        /** The end of its content, excluding trailing zeros. */
         private long end;
 
         private long arrived;
-        private long asked;
+        private long requested;
 
-        Arriving(Wanted file) throws IOException {
+        PartialFile(RemoteFile file) throws IOException {
             this.file = file;
             this.end = file.digest().map(FileDigest::filled).orElse(Long.MAX_VALUE);
             this.channel = FileChannel.open(part(file), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
             this.arrived = channel.size();
-            this.asked = arrived;
+            this.requested = arrived;
             var unused = channel.position(arrived);
-            endIfWhole();
+            finishIfComplete();
         }
 
         boolean hasMore() {
-            return asked < end;
+            return requested < end;
         }
 
-        Piece ask() {
-            Piece piece = new Piece(this, asked, Math.min(TransferPace.PIECE, end - asked));
-            asked += piece.count;
-            piece.ask();
+        ChunkRequest requestNext() {
+            ChunkRequest piece =
+                    new ChunkRequest(this, requested, Math.min(TransferThrottle.CHUNK_BYTES, end - requested));
+            requested += piece.count;
+            piece.send();
             return piece;
         }
 
         void append(GetFileResponse answer) throws IOException, SourceException {
             if (arrived >= end) {
-                return; // It was asked for when the end was not known yet.
+                return; // Requested before the end was known.
             }
             long before = arrived;
             ByteBuffer data = answer.getData().asReadOnlyByteBuffer();
-            // The engine sends up to 1,024 bytes where fewer were asked for.
+            // JRaft sends up to 1,024 bytes even if fewer were requested.
             data.limit((int) Math.min(data.limit(), end - arrived));
             while (data.hasRemaining()) {
                 arrived += channel.write(data);
@@ -275,20 +275,20 @@ public final class FileTransfer {
             if (answer.getEof() && end == Long.MAX_VALUE) {
                 end = arrived;
             }
-            if (arrived != Math.min(end, before + TransferPace.PIECE)) {
-                throw new SourceException(file.name() + " is shorter than the other node says");
+            if (arrived != Math.min(end, before + TransferThrottle.CHUNK_BYTES)) {
+                throw new SourceException(file.name() + " is shorter than the peer announced");
             }
-            if (arrived / FORCED_BYTES > before / FORCED_BYTES) {
+            if (arrived / SYNC_INTERVAL_BYTES > before / SYNC_INTERVAL_BYTES) {
                 DurableFiles.sync(part(file));
             }
-            endIfWhole();
+            finishIfComplete();
         }
 
-        private void endIfWhole() throws IOException {
+        private void finishIfComplete() throws IOException {
             if (arrived >= end) {
                 long length = file.digest().map(FileDigest::length).orElse(end);
                 if (length > arrived) {
-                    int unusedCount = channel.write(ByteBuffer.allocate(1), length - 1); // and zeros before it
+                    int unusedCount = channel.write(ByteBuffer.allocate(1), length - 1); // restores the trailing zeros
                 }
                 channel.close();
                 DurableFiles.rename(part(file), path(file));
@@ -296,36 +296,36 @@ public final class FileTransfer {
         }
     }
 
-    /** A part of a file that was asked for. */
-    private final class Piece extends RpcResponseClosureAdapter<GetFileResponse> {
+    /** A request for one chunk of a file. */
+    private final class ChunkRequest extends RpcResponseClosureAdapter<GetFileResponse> {
 
-        private final Arriving file;
+        private final PartialFile file;
         private final long offset;
         private final long count;
 
-        private volatile long asked;
-        private volatile boolean refused;
+        private volatile long sentAt;
+        private volatile boolean throttled;
 
         // Guarded by the transfer.
         private @Nullable Status status;
-        private long answered;
+        private long answeredAt;
 
-        Piece(Arriving file, long offset, long count) {
+        ChunkRequest(PartialFile file, long offset, long count) {
             this.file = file;
             this.offset = offset;
             this.count = count;
         }
 
-        void ask() {
-            if (ended) {
+        void send() {
+            if (cancelled) {
                 return;
             }
             if (pace.throttledByThroughput(count) == 0) {
-                LATER.execute(this::ask);
+                RETRY_EXECUTOR.execute(this::send);
                 return;
             }
-            asked = System.nanoTime();
-            source.ask(
+            sentAt = System.nanoTime();
+            source.request(
                     GetFileRequest.newBuilder()
                             .setFilename(file.file.name())
                             .setOffset(offset)
@@ -337,18 +337,18 @@ public final class FileTransfer {
         @Override
         public void run(Status result) {
             if (result.getRaftError() == RaftError.EAGAIN) {
-                refused = true;
-                LATER.execute(this::ask);
+                throttled = true;
+                RETRY_EXECUTOR.execute(this::send);
                 return;
             }
             synchronized (FileTransfer.this) {
                 status = result;
-                answered = System.nanoTime();
+                answeredAt = System.nanoTime();
                 FileTransfer.this.notifyAll();
             }
         }
 
-        GetFileResponse answer() throws SourceException {
+        GetFileResponse await() throws SourceException {
             synchronized (FileTransfer.this) {
                 while (status == null) {
                     checkCancelled();
@@ -363,8 +363,8 @@ public final class FileTransfer {
                     throw new SourceException(status.getErrorMsg());
                 }
             }
-            if (!refused && count == TransferPace.PIECE) {
-                window.answered(asked, answered);
+            if (!throttled && count == TransferThrottle.CHUNK_BYTES) {
+                window.onResponse(sentAt, answeredAt);
             }
             return getResponse();
         }

@@ -6,8 +6,8 @@ import com.google.protobuf.BytesValue;
 import com.google.protobuf.Message;
 
 /**
- * The two connections from a node to a peer. TCP delivers in order, so heartbeats need their own to never wait behind
- * data. The peer treats both alike, whatever its release.
+ * The two connections from a node to a peer. TCP delivers in order, so heartbeats need their own connection to avoid
+ * queueing behind data. The peer treats both alike, whatever its release.
  */
 enum Lane {
     /** Heartbeats, votes, read indexes and status. */

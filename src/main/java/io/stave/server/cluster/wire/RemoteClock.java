@@ -3,65 +3,62 @@ package io.stave.server.cluster.wire;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What time it is at the other end of a connection, in nanoseconds since that end has accepted it. What this end knows
- * is never later than the truth, for each message that tells the time has taken some itself. So what the other end is
- * to do until a time, it does not do later than this end believes, whatever the clocks of both say.
+ * A lower bound on the clock at the other end of a connection, in nanoseconds since that end accepted it. The estimate
+ * is never ahead, because every timestamp takes time to arrive. So a deadline expressed in this clock passes on the
+ * peer no later than this node expects, without synchronized clocks.
  */
 final class RemoteClock {
 
-    /**
-     * What was heard counts for once or twice this time: clocks run apart, and stand still while a machine is asleep.
-     */
+    /** A sample counts for one to two windows, because clocks drift, and stop while a machine is suspended. */
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long LEEWAY_NANOS = TimeUnit.MILLISECONDS.toNanos(Link.LEEWAY_MILLIS);
+    private static final long LEEWAY_NANOS = TimeUnit.MILLISECONDS.toNanos(PeerLink.LEEWAY_MILLIS);
 
-    /** However long a leader has waited for a majority, it leaves a little more than this for the way to this node. */
+    /** However long a leader has waited for a quorum, it leaves slightly more than this for the response's transit. */
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(70);
 
-    // For the event loop: by how much that clock is ahead of this one, at least, as was heard in this window and
-    // before.
-    private long lately;
-    private long before;
+    // The highest observed clock offset in the current and the previous window. Confined to the event loop.
+    private long currentMax;
+    private long previousMax;
     private long since;
 
     private volatile long ahead;
 
     /**
-     * Creates it when the connection is up, so the other end has accepted it.
+     * Called once the connection is up, and so after the peer has accepted it.
      *
-     * @param now by the monotonic clock of this end, as everywhere here
+     * @param now the local monotonic time, as in all methods here
      */
     RemoteClock(long now) {
-        lately = -now;
-        before = lately;
-        ahead = lately;
+        currentMax = -now;
+        previousMax = currentMax;
+        ahead = currentMax;
         since = now;
     }
 
-    /** A message has come that was sent at a time of the other end. */
-    void heard(long time, long now) {
+    /** Records a message that the peer sent at {@code time} on its clock. */
+    void observe(long time, long now) {
         if (now - since > WINDOW_NANOS) {
-            before = lately;
-            lately = time - now;
+            previousMax = currentMax;
+            currentMax = time - now;
             since = now;
         } else {
-            lately = Math.max(lately, time - now);
+            currentMax = Math.max(currentMax, time - now);
         }
-        ahead = Math.max(before, lately);
+        ahead = Math.max(previousMax, currentMax);
     }
 
     /**
-     * Whether an answer was so long on its way that a lifetime may be over which began when it was given.
+     * Whether a response took so long to arrive that a TTL it confirms may have run out.
      *
-     * @param time of the other end when it has sent the answer
-     * @param asked when this end has sent the request
+     * @param time when the peer sent the response, on its clock
+     * @param asked when this node sent the request
      */
     boolean isLate(long time, long asked, long now) {
         return now - asked > LEEWAY_NANOS && at(now) - time > LATE_NANOS;
     }
 
-    /** The time there, at least. */
+    /** A lower bound on the peer's time. */
     long at(long now) {
         return now + ahead;
     }

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToLongFunction;
 
-/** Describes the links of a node that are slower than a cluster needs. */
+/** Describes a node's links that are slower than a cluster needs. */
 final class SlowLinks {
 
     /** The required 10 Mbit/s in bytes per second, less a fifth for protocol overhead and measuring error. */
@@ -16,14 +16,14 @@ final class SlowLinks {
     private SlowLinks() {}
 
     /** {@return a warning for the operator; empty if no link is too slow} */
-    static String describe(Collection<Link> links) {
-        List<String> slow = new ArrayList<>(describe(links, "to", Link::sendRate));
-        slow.addAll(describe(links, "from", Link::receiveRate));
+    static String describe(Collection<PeerLink> links) {
+        List<String> slow = new ArrayList<>(describe(links, "to", PeerLink::sendRate));
+        slow.addAll(describe(links, "from", PeerLink::receiveRate));
         return slow.isEmpty() ? "" : "slow link " + String.join(", ", slow) + "; links need 10 Mbit/s";
     }
 
-    private static List<String> describe(Collection<Link> links, String direction, ToLongFunction<Link> rate) {
-        // Transfers to several peers share this node's line.
+    private static List<String> describe(Collection<PeerLink> links, String direction, ToLongFunction<PeerLink> rate) {
+        // Transfers to several peers share this node's bandwidth.
         if (links.stream().mapToLong(rate).sum() >= MIN_RATE) {
             return List.of();
         }

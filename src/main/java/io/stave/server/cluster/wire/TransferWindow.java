@@ -3,47 +3,46 @@ package io.stave.server.cluster.wire;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How many pieces of data are asked for before the first of them has come: so many that the line is never idle, and no
- * more, for whatever waits on the line holds up the log that shares it. A piece that takes longer than it would on an
- * idle line has waited.
+ * A delay-based congestion window for snapshot chunks. It keeps enough requests in flight to fill the link and no more,
+ * because queued chunks delay the log entries that share it. A round trip longer than on an idle link indicates
+ * queueing.
  */
 final class TransferWindow {
 
-    private static final int LEAST = 2;
+    private static final int MIN_SIZE = 2;
 
-    /** So long a piece may wait. */
-    private static final long MOST_WAITING_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+    private static final long MAX_QUEUE_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
-    /** How long it takes on an idle line is measured again after this time, for the way may be another one by then. */
-    private static final long MEASURED_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** The idle round-trip time is measured again this often, since the route may have changed. */
+    private static final long PROBE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    /** So many answers tell at least whether pieces wait: what holds up a few of them is often not the line. */
-    private static final int LEAST_ANSWERS = 16;
+    /** The minimum number of samples per adjustment. A few slow responses often have causes other than the link. */
+    private static final int MIN_SAMPLES = 16;
 
     private final int most;
-    private int size = 2 * LEAST;
+    private int size = 2 * MIN_SIZE;
     private boolean isTooLarge;
 
-    /** How long a piece takes on an idle line, and when that was measured. */
-    private long idleNanos = Long.MAX_VALUE;
+    /** The round-trip time on an idle link, and when it was measured. */
+    private long baseRttNanos = Long.MAX_VALUE;
 
     private long measured;
 
-    /** What the window was before it was made small to measure that; 0 if it was not. */
-    private int before;
+    /** The window size before it was shrunk for that measurement; 0 if none is in progress. */
+    private int sizeBeforeProbe;
 
-    // Since the window was changed.
-    private int answers;
-    private long leastNanos = Long.MAX_VALUE;
+    // Since the last adjustment.
+    private int samples;
+    private long minRttNanos = Long.MAX_VALUE;
 
     /**
-     * Creates it.
+     * Creates a window.
      *
-     * @param most how many pieces there is memory for
-     * @param now by {@link System#nanoTime}
+     * @param most the maximum number of chunks that fit in memory
+     * @param now a value of {@link System#nanoTime}
      */
     TransferWindow(int most, long now) {
-        this.most = Math.max(LEAST, most);
+        this.most = Math.max(MIN_SIZE, most);
         this.measured = now;
     }
 
@@ -51,33 +50,33 @@ final class TransferWindow {
         return size;
     }
 
-    /** A piece has come. */
-    void answered(long asked, long now) {
-        leastNanos = Math.min(leastNanos, now - asked);
-        if (++answers < Math.max(LEAST_ANSWERS, size + before)) {
+    /** Records the round trip of one chunk. */
+    void onResponse(long asked, long now) {
+        minRttNanos = Math.min(minRttNanos, now - asked);
+        if (++samples < Math.max(MIN_SAMPLES, size + sizeBeforeProbe)) {
             return;
         }
-        if (before > 0) {
-            // What came first was still asked for with the larger window.
-            idleNanos = leastNanos;
+        if (sizeBeforeProbe > 0) {
+            // The earliest samples were still requested with the larger window.
+            baseRttNanos = minRttNanos;
             measured = now;
-            size = before;
-            before = 0;
-        } else if (now - measured > MEASURED_NANOS) {
-            before = size;
-            size = LEAST;
+            size = sizeBeforeProbe;
+            sizeBeforeProbe = 0;
+        } else if (now - measured > PROBE_INTERVAL_NANOS) {
+            sizeBeforeProbe = size;
+            size = MIN_SIZE;
         } else {
-            idleNanos = Math.min(idleNanos, leastNanos);
+            baseRttNanos = Math.min(baseRttNanos, minRttNanos);
             resize();
         }
-        answers = 0;
-        leastNanos = Long.MAX_VALUE;
+        samples = 0;
+        minRttNanos = Long.MAX_VALUE;
     }
 
     private void resize() {
-        if (leastNanos - idleNanos > MOST_WAITING_NANOS) {
+        if (minRttNanos - baseRttNanos > MAX_QUEUE_DELAY_NANOS) {
             isTooLarge = true;
-            size = Math.max(LEAST, size - size / 8 - 1);
+            size = Math.max(MIN_SIZE, size - size / 8 - 1);
         } else {
             size = Math.min(most, isTooLarge ? size + size / 8 + 1 : 2 * size);
         }

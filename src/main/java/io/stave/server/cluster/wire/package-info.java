@@ -1,7 +1,7 @@
 /**
- * How nodes talk: {@link io.stave.server.cluster.wire.Network} keeps a connection to each of them,
- * {@link io.stave.server.cluster.wire.Listener} answers them, and both only know who has a certificate of the
- * {@link io.stave.server.cluster.wire.Authority}.
+ * The transport between nodes. {@link io.stave.server.cluster.wire.PeerNetwork} holds the outbound connections, and
+ * {@link io.stave.server.cluster.wire.PeerServer} serves the inbound ones. Peers authenticate with certificates from
+ * the cluster's {@link io.stave.server.cluster.wire.CertificateAuthority}.
  */
 @NullMarked
 package io.stave.server.cluster.wire;

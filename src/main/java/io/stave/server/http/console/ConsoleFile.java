@@ -7,16 +7,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of the console, or of the description of the HTTP API. Anybody may have it, for there is no data in it.
+ * A static file of the web console or the API reference. It contains no user data and is served without authentication.
  *
- * @param contentType what a browser is told about it
- * @param bytes the whole file; not to be changed
+ * @param contentType the media type
+ * @param bytes the file's content; must not be modified
  */
 public record ConsoleFile(String contentType, byte[] bytes) {
 
     /**
-     * What keeps other pages from using the console, which may change data, and the console from using anything but
-     * this server.
+     * Security headers. They keep other pages from using the console, which can modify data, and restrict the console
+     * to this server.
      */
     public static final Map<String, String> HEADERS = Map.of(
             "Content-Security-Policy",
@@ -33,7 +33,7 @@ public record ConsoleFile(String contentType, byte[] bytes) {
             "same-origin",
             "Cross-Origin-Resource-Policy",
             "same-origin",
-            // Of the release that runs now.
+            // Always serve the files of the running release.
             "Cache-Control",
             "no-cache");
 
@@ -45,7 +45,7 @@ public record ConsoleFile(String contentType, byte[] bytes) {
             "/api.js", read("api.js", "text/javascript"),
             "/api/v1/openapi.json", read("openapi.json", "application/json"));
 
-    /** {@return the file at a path of the server, or null if there is none} */
+    /** {@return the file served at a path, or null} */
     public static @Nullable ConsoleFile at(String path) {
         return FILES.get(path);
     }

@@ -1,4 +1,4 @@
-/** A page for the browser that shows how the server is, and its data. */
+/** The web console, which shows the server's status and data. */
 @NullMarked
 package io.stave.server.http.console;
 

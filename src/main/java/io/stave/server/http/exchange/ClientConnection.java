@@ -1,42 +1,42 @@
 package io.stave.server.http.exchange;
 
-import io.stave.server.util.Memory;
-import io.stave.server.util.Memory.Share;
-import io.stave.server.util.SparePlace;
+import io.stave.server.util.MemoryBudget;
+import io.stave.server.util.MemoryBudget.Share;
+import io.stave.server.util.ProbeSlot;
 import io.vertx.core.http.HttpConnection;
 import io.vertx.core.http.HttpVersion;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One connection: the memory that it holds, and the requests that are under way on it. For its event loop. */
+/** The state of one HTTP connection: its memory share and its in-flight requests. Confined to its event loop. */
 public final class ClientConnection {
 
-    /** Why a stream of HTTP/2 ends of which nothing was done, and one that takes too much. */
+    /** HTTP/2 error codes for a stream that was not processed, and for one that uses too much memory. */
     private static final long REFUSED_STREAM = 7;
 
     private static final long ENHANCE_YOUR_CALM = 11;
 
     private final HttpConnection connection;
     private final Share share;
-    private final UnreadHead head;
+    private final RequestHeadLimiter head;
     private @Nullable Exchange latest;
 
-    /** Others that are still under way, which HTTP/2 allows. */
+    /** Earlier requests still in flight, as HTTP/2 allows. */
     private final List<Exchange> earlier = new ArrayList<>(0);
 
     private boolean known;
 
-    /** How much memory the last value took that was read for it. */
+    /** Memory needed by the last value read for this connection. */
     private long expected;
 
-    /** For how many seconds it has said nothing. */
+    /** Seconds since the last request. */
     private int waited;
 
-    ClientConnection(HttpConnection connection, Memory memory) {
+    ClientConnection(HttpConnection connection, MemoryBudget memory) {
         this.connection = connection;
         this.share = memory.share();
-        this.head = UnreadHead.watch(
+        this.head = RequestHeadLimiter.watch(
                 connection,
                 memory,
                 share,
@@ -47,8 +47,8 @@ public final class ClientConnection {
         return connection;
     }
 
-    /** {@return its place if it is there for a probe alone, or null} */
-    public @Nullable SparePlace sparePlace() {
+    /** {@return the connection's slot if it is reserved for health probes, or null} */
+    public @Nullable ProbeSlot sparePlace() {
         return head.sparePlace();
     }
 
@@ -56,11 +56,11 @@ public final class ClientConnection {
         return share;
     }
 
-    /** Says whether the sender of the last request may do something here: then it may hold more. */
+    /** Records whether the last request was authenticated. Authenticated connections may hold more memory. */
     void known(boolean is) {
         if (is != known) {
             known = is;
-            share.known(is);
+            share.authenticated(is);
         }
     }
 
@@ -72,31 +72,31 @@ public final class ClientConnection {
         expected = bytes;
     }
 
-    /** Takes note of a request whose line and headers have come. */
+    /** Registers a request whose head has arrived. */
     public void began(Exchange exchange) {
-        if (latest != null && !endIfOver(latest)) {
+        if (latest != null && !endIfComplete(latest)) {
             earlier.add(latest);
         }
         latest = exchange;
         waited = 0;
     }
 
-    /** Forgets a request that is over: what Vert.x knows of it takes some KiB, which are not counted any more. */
+    /** Drops a completed request. Vert.x holds a few KiB for it, which are no longer accounted for. */
     void over(Exchange exchange) {
         if (exchange != latest) {
             boolean unused = earlier.remove(exchange);
         }
     }
 
-    private static boolean endIfOver(Exchange exchange) {
-        if (exchange.isOver()) {
+    private static boolean endIfComplete(Exchange exchange) {
+        if (exchange.isComplete()) {
             exchange.end();
             return true;
         }
         return false;
     }
 
-    /** Takes the memory for the line and headers of a request. Returns false if there is none, and it was refused. */
+    /** Reserves memory for the request head. If none is available, rejects the request and returns false. */
     public boolean admit(Exchange exchange) {
         boolean isBehind = !earlier.isEmpty();
         if (exchange.memory().takeHead(exchange.request(), isBehind)) {
@@ -107,31 +107,31 @@ public final class ClientConnection {
             var unused = exchange.response().reset(REFUSED_STREAM);
             latest = earlier.isEmpty() ? null : earlier.remove(earlier.size() - 1);
         } else if (http2 || isBehind) {
-            drop(); // a stranger, who has no other calls to lose, or somebody who does not read his answers
+            drop(); // unauthenticated, with no other calls to lose, or not reading its responses
         } else {
-            exchange.atEnd(this::drop); // or it would go on to hold what was refused
-            exchange.fail(MemoryQueue.tooLittle());
+            exchange.atEnd(this::drop); // otherwise it would keep the rejected head in memory
+            exchange.fail(MemoryQueue.outOfMemory());
         }
         return false;
     }
 
-    /** Ends a request that takes too much, or the whole connection if it has no others. */
+    /** Aborts a request that uses too much memory: only its stream in HTTP/2, otherwise the whole connection. */
     void end(@Nullable Exchange exchange) {
         if (exchange != null && exchange.request().version() == HttpVersion.HTTP_2) {
             var unused = exchange.response().reset(ENHANCE_YOUR_CALM);
             exchange.end();
         } else {
-            refuse(MemoryQueue.tooLittle());
+            refuse(MemoryQueue.outOfMemory());
             drop();
         }
     }
 
-    /** Ends the connection at once, whatever it has yet to send. */
+    /** Closes the connection immediately, discarding unsent data. */
     void drop() {
         head.close();
     }
 
-    /** Gives back what its requests held, also if they waited for something else than the client. */
+    /** Releases the memory of all requests, including those that were not waiting for the client. */
     void close() {
         List<Exchange> all = new ArrayList<>(earlier);
         if (latest != null) {
@@ -141,11 +141,11 @@ public final class ClientConnection {
         share.close(all.stream().mapToLong(exchange -> exchange.memory().held()).sum());
     }
 
-    /** Whether to give it up, for requests come too slowly. To be called once a second. */
+    /** Whether requests arrive so slowly that the connection should be closed. Call once per second. */
     boolean isTooSlow() {
         head.countBodies();
         Exchange request = latest;
-        List.copyOf(earlier).forEach(ClientConnection::endIfOver);
+        List.copyOf(earlier).forEach(ClientConnection::endIfComplete);
         if (List.copyOf(earlier).stream().anyMatch(SlowClients::isTooSlow)) {
             return true;
         }
@@ -155,11 +155,11 @@ public final class ClientConnection {
         if (SlowClients.isTooSlow(request)) {
             return true;
         }
-        waited = endIfOver(request) && earlier.isEmpty() ? waited + 1 : 0;
+        waited = endIfComplete(request) && earlier.isEmpty() ? waited + 1 : 0;
         return waited > SlowClients.IDLE_SECONDS + SlowClients.HEAD_SECONDS;
     }
 
-    /** Says why no more is taken, if the request that has come last has no answer yet. */
+    /** Fails the latest request if it is still arriving and no response has started. */
     void refuse(HttpException why) {
         Exchange exchange = latest;
         if (exchange != null
@@ -169,19 +169,19 @@ public final class ClientConnection {
         }
     }
 
-    /** {@return a request for which memory is held in vain, or null} To be called once a second. */
+    /** {@return a stalled request that holds memory, or null} Call once per second. */
     @Nullable
     Exchange stuck() {
-        Exchange found = latest != null && latest.stuck() > SlowClients.STUCK_SECONDS ? latest : null;
+        Exchange found = latest != null && latest.stuck() > SlowClients.STALL_SECONDS ? latest : null;
         for (Exchange exchange : earlier) {
-            found = exchange.stuck() > SlowClients.STUCK_SECONDS ? exchange : found;
+            found = exchange.stuck() > SlowClients.STALL_SECONDS ? exchange : found;
         }
         return found;
     }
 
-    /** {@return the request under way that holds most memory, or null if none holds any} */
+    /** {@return the in-flight request that holds the most memory, or null if none holds any} */
     @Nullable
-    Exchange greediest() {
+    Exchange largestRequest() {
         Exchange found = latest;
         for (Exchange exchange : earlier) {
             found = found == null || exchange.memory().held() > found.memory().held() ? exchange : found;

@@ -6,7 +6,7 @@ import io.vertx.core.http.HttpServerResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 
-/** What a response of server-sent events needs in order to work with browsers and proxies. */
+/** Headers and error handling that make server-sent events work with browsers and proxies. */
 public final class EventStream {
 
     /** The only path that serves events. */
@@ -34,7 +34,9 @@ public final class EventStream {
         exchange.count();
     }
 
-    /** Whether a refusal must be sent within a stream: after any status but 200, an EventSource never reconnects. */
+    /**
+     * Whether an error must be sent inside the stream: an EventSource never reconnects after a status other than 200.
+     */
     static boolean isRetried(Exchange exchange, HttpException refusal) {
         return (refusal.status() == 429 || refusal.status() == 503) && isRequested(exchange);
     }

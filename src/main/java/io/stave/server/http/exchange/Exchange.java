@@ -2,7 +2,7 @@ package io.stave.server.http.exchange;
 
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.DecoderException;
-import io.stave.server.metrics.Requests;
+import io.stave.server.metrics.RequestMetrics;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.vertx.core.Context;
@@ -23,17 +23,17 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One request and its answer. For the event loop that serves the connection. */
+/** One HTTP request and its response. Confined to the connection's event loop. */
 public final class Exchange {
 
     private static final CharSequence JSON = HttpHeaders.createOptimized("application/json");
     private static final String CHUNKED = "chunked";
     private static final CharSequence EXPECT = HttpHeaders.EXPECT;
 
-    /** For so long a request waits until there is memory, or the service is less busy. */
-    static final long PATIENCE = TimeUnit.SECONDS.toNanos(10);
+    /** How long a request waits for memory or for a busy service. */
+    static final long WAIT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    static final int PAUSE_MILLIS = 10;
+    static final int RETRY_DELAY_MILLIS = 10;
 
     private final Context context;
     private final ClientConnection client;
@@ -41,7 +41,7 @@ public final class Exchange {
     private final HttpServerRequest request;
     private final HttpServerResponse response;
     private final RequestTarget target;
-    private Requests.Kind kind;
+    private RequestMetrics.Kind kind;
     private long began = System.nanoTime();
     private boolean receiving;
     private boolean paused;
@@ -53,21 +53,21 @@ public final class Exchange {
     private int stuck;
     private long moved;
 
-    /** How many answers of the service are to come. It holds the request until then. */
-    private int asked;
+    /** Number of pending service calls. The service references the request until they complete. */
+    private int pendingCalls;
 
-    /** Names the request in the log. */
+    /** Identifies the request in the log. */
     private Supplier<String> name;
 
     private Runnable permission = () -> {};
 
-    /** Tells a failure where HTTP's way to do so does not fit. */
+    /** Reports errors in place of an HTTP error response; set for gRPC. */
     private @Nullable Consumer<HttpException> refusal;
 
-    /** What to give back in the end. */
+    /** Cleanup actions to run when the exchange ends. */
     private @Nullable List<Runnable> releases;
 
-    public Exchange(Context context, ClientConnection client, HttpServerRequest request, Requests.Kind kind) {
+    public Exchange(Context context, ClientConnection client, HttpServerRequest request, RequestMetrics.Kind kind) {
         this.context = context;
         this.client = client;
         this.memory = new RequestMemory(client.share());
@@ -94,7 +94,7 @@ public final class Exchange {
         return target;
     }
 
-    /** Counts a second that has passed; returns for how many nothing has moved though memory is held for the client. */
+    /** Advances by one second. Returns how many seconds the client has held memory without making progress. */
     int stuck() {
         boolean waitsForClient = response.headWritten() ? !gone : !request.isEnded() && !paused;
         long now = request.bytesRead() + response.bytesWritten();
@@ -103,12 +103,11 @@ public final class Exchange {
         return stuck;
     }
 
-    /** {@return whether there is nothing more to come of the request, and all of its answer has left} */
-    boolean isOver() {
-        return asked == 0 && (response.closed() || request.isEnded() && gone);
+    /** {@return whether the request has been fully received and the response fully sent} */
+    boolean isComplete() {
+        return pendingCalls == 0 && (response.closed() || request.isEnded() && gone);
     }
 
-    /** {@return who has sent it} */
     public ClientConnection client() {
         return client;
     }
@@ -117,7 +116,7 @@ public final class Exchange {
         return request.method() == HttpMethod.HEAD;
     }
 
-    /** {@return a header, or null; several lines with it are a list, as one line with commas would be} */
+    /** {@return the header's value, or null} Repeated headers are joined with commas. */
     @Nullable
     public String header(CharSequence name) {
         MultiMap headers = request.headers();
@@ -129,43 +128,43 @@ public final class Exchange {
         return all.size() == 1 ? first : String.join(", ", all);
     }
 
-    /** Says what it is to be counted as. */
-    public void countAs(Requests.Kind known) {
+    /** Sets the request type for metrics. */
+    public void countAs(RequestMetrics.Kind known) {
         kind = known;
     }
 
-    /** Says how to find out whether the sender may still do what was asked for; it throws if not. */
-    void permitBy(Runnable other) {
+    /** Sets the check that throws if the client has lost its permission for this request. */
+    void setPermissionCheck(Runnable other) {
         permission = other;
     }
 
-    /** Refuses to go on with what the sender had a right to when it began, and no longer has. */
+    /** Throws if the client's permission has been revoked since the request began. */
     public void requirePermission() {
         permission.run();
     }
 
-    /** Says how the log is to name the request, if not by its path. */
+    /** Overrides the path as the request's name in the log. */
     public void nameAs(Supplier<String> other) {
         name = other;
     }
 
-    /** Has failures told in another way: this is a call of gRPC. */
-    public void refuseBy(Consumer<HttpException> other) {
+    /** Replaces HTTP error responses with another handler, which marks this as a gRPC call. */
+    public void setErrorHandler(Consumer<HttpException> other) {
         refusal = other;
     }
 
-    boolean isCall() {
+    boolean isGrpcCall() {
         return refusal != null;
     }
 
-    /** Goes on with a result, on the event loop. If there is none, the failure is the answer. */
+    /** Passes the result to {@code next} on the event loop. A failure becomes the response. */
     public <T extends @Nullable Object> void then(CompletableFuture<T> result, Consumer<T> next) {
         if (result.isDone()) {
             settle(result, next);
         } else {
-            asked++;
+            pendingCalls++;
             var unused = result.whenComplete((value, failure) -> context.runOnContext(here -> {
-                asked--;
+                pendingCalls--;
                 settle(result, next);
                 if (gone) {
                     end();
@@ -175,21 +174,20 @@ public final class Exchange {
     }
 
     /**
-     * Asks the service and goes on with the result. While the service is busy, it is asked again for some time: the
-     * client could only send everything once more. The sender must have the right to it then, for a body may have taken
-     * hours to come.
+     * Calls the service and passes on the result. Retries for a limited time while the service is busy, since the
+     * client could only resend everything. Each attempt rechecks permission, because a body may take hours to arrive.
      */
-    public <T> void ask(Supplier<CompletableFuture<T>> question, Consumer<T> next) {
-        ask(question, next, System.nanoTime() + PATIENCE);
+    public <T> void callWithRetry(Supplier<CompletableFuture<T>> question, Consumer<T> next) {
+        callWithRetry(question, next, System.nanoTime() + WAIT_TIMEOUT_NANOS);
     }
 
-    private <T> void ask(Supplier<CompletableFuture<T>> question, Consumer<T> next, long until) {
+    private <T> void callWithRetry(Supplier<CompletableFuture<T>> question, Consumer<T> next, long until) {
         requirePermission();
         CompletableFuture<T> result = question.get();
         then(result.handle((value, failure) -> isBusy(failure)), busy -> {
             if (busy && !gone && System.nanoTime() - until < 0) {
-                long unused =
-                        context.owner().setTimer(PAUSE_MILLIS, timer -> attempt(() -> ask(question, next, until)));
+                long unused = context.owner()
+                        .setTimer(RETRY_DELAY_MILLIS, timer -> attempt(() -> callWithRetry(question, next, until)));
             } else {
                 settle(result, next);
             }
@@ -210,7 +208,7 @@ public final class Exchange {
         }
     }
 
-    /** Does something; if it fails, the failure is the answer. */
+    /** Runs a step. A failure becomes the response. */
     public void attempt(Runnable step) {
         try {
             step.run();
@@ -219,7 +217,7 @@ public final class Exchange {
         }
     }
 
-    /** Has something given back when the answer was sent, or never will be. */
+    /** Registers a cleanup action to run once the response has been sent or abandoned. */
     public void atEnd(Runnable release) {
         if (gone) {
             release.run();
@@ -231,11 +229,14 @@ public final class Exchange {
         releases.add(release);
     }
 
-    /** The client has gone, or everything was sent. Called again when nothing more can come either. */
+    /**
+     * Called when the client has disconnected or the response has been sent, and again once the request has fully
+     * arrived.
+     */
     public void end() {
         gone = true;
-        boolean over = isOver();
-        if (asked == 0) {
+        boolean over = isComplete();
+        if (pendingCalls == 0) {
             memory.release(over);
         }
         if (over) {
@@ -252,35 +253,34 @@ public final class Exchange {
         return gone;
     }
 
-    /** {@return how long the body is; -1 if only its end will tell} */
+    /** {@return the body length, or -1 if unknown} */
     public long contentLength() {
         String coding = header(HttpHeaders.TRANSFER_ENCODING);
         if (coding != null && !CHUNKED.equalsIgnoreCase(coding)) {
             throw new HttpException(
                     501,
                     "NOT_IMPLEMENTED",
-                    "'Transfer-Encoding' is chunked; say what the bytes are " + "packed with as 'Content-Encoding'");
+                    "'Transfer-Encoding' must be chunked; declare compression in 'Content-Encoding'");
         }
         String length = header(HttpHeaders.CONTENT_LENGTH);
         if (length != null) {
-            return Long.parseLong(length); // the decoder has checked it
+            return Long.parseLong(length); // validated by the decoder
         }
         if (coding == null && request.version() != HttpVersion.HTTP_2) {
             throw new HttpException(
                     411,
                     "LENGTH_REQUIRED",
-                    "there is no body; send one, with curl by --data-binary or -T. One of 0 bytes takes a "
-                            + "'Content-Length: 0'");
+                    "missing request body; with curl use --data-binary or -T. An empty body needs 'Content-Length: 0'");
         }
         return -1;
     }
 
-    /** Has the body come to somebody. */
+    /** Installs the handlers for the request body. */
     public void receive(Handler<Buffer> pieces, Handler<@Nullable Void> end) {
         receiving = true;
         request.exceptionHandler(failure -> {
                     if (failure instanceof DecoderException || failure instanceof IllegalArgumentException) {
-                        fail(HttpException.invalid("this is no body in chunks: " + failure.getMessage()));
+                        fail(HttpException.invalid("malformed chunked body: " + failure.getMessage()));
                     }
                     end();
                 })
@@ -288,20 +288,20 @@ public final class Exchange {
                 .handler(pieces);
     }
 
-    /** Lets no more of the body come. */
+    /** Stops reading the body. */
     public void pause() {
         paused = true;
         request.pause();
     }
 
-    /** Whether a body has begun to come, and is kept waiting. */
+    /** Whether reading the body is paused. */
     boolean isPaused() {
         return paused;
     }
 
-    /** Lets the body come, and says so to a client that waits for it. */
+    /** Resumes reading the body, and sends {@code 100 Continue} if the client expects it. */
     public void resume() {
-        if (!continued && isAsking()) {
+        if (!continued && expectsContinue()) {
             continued = true;
             var unused = response.writeContinue();
         }
@@ -311,28 +311,28 @@ public final class Exchange {
         }
     }
 
-    /** Whether the client may keep its body until it is asked for it, which HTTP/1.0 knows nothing of. */
-    private boolean isAsking() {
+    /** Whether the client may be waiting for {@code 100 Continue}, which HTTP/1.0 lacks. */
+    private boolean expectsContinue() {
         return request.version() != HttpVersion.HTTP_1_0 && header(EXPECT) != null;
     }
 
-    /** The whole body is there: the time of the client ends, and ours begins. */
+    /** Restarts the latency timer once the body has arrived, so that upload time is not counted. */
     public void received() {
         began = System.nanoTime();
     }
 
-    /** Counts a second that has passed; returns for how many the client alone was waited for. */
+    /** Advances by one second. Returns how many seconds were spent waiting only for the client. */
     int passed() {
         return paused ? seconds : ++seconds;
     }
 
-    /** A client reads the answer when it has sent everything, so that has to be let in, and is thrown away. */
+    /** Drains and discards the body, because clients read the response only after sending everything. */
     private void ignoreBody() {
         if (request.isEnded()) {
             return;
         }
-        if (!continued && isAsking() && request.version() != HttpVersion.HTTP_2) {
-            // Nobody knows whether this body still comes, so that nothing can follow it.
+        if (!continued && expectsContinue() && request.version() != HttpVersion.HTTP_2) {
+            // The body may or may not follow, so the connection cannot be reused.
             response.putHeader(HttpHeaders.CONNECTION, HttpHeaders.CLOSE);
             atEnd(() -> request.connection().close());
             return;
@@ -346,19 +346,17 @@ public final class Exchange {
         }
     }
 
-    /** Answers with JSON. */
-    public void json(int status, AnswerJson.Fields fields) {
-        send(status, JSON, AnswerJson.write(fields));
+    public void json(int status, ResponseJson.Fields fields) {
+        send(status, JSON, ResponseJson.write(fields));
     }
 
-    /** Answers with bytes. */
     public void send(int status, CharSequence contentType, byte[] body) {
         boolean reads = isHead() || request.method().equals(HttpMethod.GET);
         if (status >= 400 || !reads || memory.held() >= body.length) {
-            // Always sent: a refusal, the answer to a write that has taken effect, and what memory was taken for.
+            // Always send errors, responses to applied writes, and responses whose memory is already reserved.
             memory.add(body.length);
-        } else if (!memory.take(body.length)) {
-            throw MemoryQueue.tooLittle();
+        } else if (!memory.tryReserve(body.length)) {
+            throw MemoryQueue.outOfMemory();
         }
         response.setStatusCode(status).putHeader(HttpHeaders.CONTENT_TYPE, contentType);
         if (isHead()) {
@@ -368,52 +366,52 @@ public final class Exchange {
         finish(body);
     }
 
-    /** Sends the last bytes. */
+    /** Sends the final bytes and ends the response. */
     public void finish(byte[] body) {
         response.end(buffer(body)).onComplete(done -> end());
     }
 
-    /** The bytes themselves: Vert.x would copy them. */
+    /** Wraps the array without the copy that Vert.x would make. */
     public static Buffer buffer(byte[] bytes) {
         return BufferInternal.buffer(Unpooled.wrappedBuffer(bytes));
     }
 
-    /** Counts the request, whose answer begins now. */
+    /** Records the request in the metrics as its response begins. */
     public void count() {
         kind.ended(began, !failed, name);
     }
 
-    /** Says why there is no other answer. */
+    /** Sends an error response. */
     public void fail(Throwable failure) {
         HttpException refused = HttpException.of(failure);
         if (refusal != null) {
-            failed = refused.isFailure();
+            failed = refused.isServerError();
             refusal.accept(refused);
             return;
         }
         if (!gone && !response.ended() && EventStream.isRetried(this, refused)) {
-            failed = refused.isFailure();
+            failed = refused.isServerError();
             EventStream.endWithRetry(this, refused);
             return;
         }
         if (response.headWritten()) {
-            // Too late to say it: only an answer that is cut off shows that something is missing.
+            // Too late for an error status: only a truncated response tells the client that data is missing.
             if (!response.ended()) {
                 var unused = response.reset();
             }
             end();
             return;
         }
-        // Of a value that was about to be sent.
+        // These may have been set for a value that was about to be sent.
         response.headers().remove(HttpHeaders.CONTENT_LENGTH).remove(HttpHeaders.CONTENT_RANGE);
         refused.headers().forEach(response::putHeader);
         ignoreBody();
-        failed = refused.isFailure();
+        failed = refused.isServerError();
         byte[] key = refused.key();
         json(refused.status(), json -> {
             json.writeStringField("error", refused.code());
             if (key != null) {
-                AnswerJson.writeKey(json, key);
+                ResponseJson.writeKey(json, key);
             }
             json.writeStringField("message", refused.getMessage());
         });

@@ -9,27 +9,27 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.stave.server.util.Memory.Share;
+import io.stave.server.util.MemoryBudget.Share;
 
 /**
- * Limits what Netty and Vert.x keep for a connection of HTTP/2 beside its requests. Bodies whose requests have to wait
- * are counted; if there is no memory for more, the request ends that has sent the last frame. Of a client that does not
- * read what it is sent, nothing more is read.
+ * Bounds the memory that Netty and Vert.x buffer for an HTTP/2 connection. Unconsumed body data is charged to the
+ * connection; when memory runs out, the stream that sent the last frame is reset. Reading stops while the client does
+ * not read its responses.
  */
 final class Http2Limits extends Http2FrameListenerDecorator {
 
-    /** What a frame of a body takes beside its bytes. */
-    private static final int FRAME = 160;
+    /** Heap overhead of a DATA frame. */
+    private static final int FRAME_OVERHEAD = 160;
 
-    /** From this length on a frame is worth a long read; of shorter ones there would be thousands in it. */
-    private static final int LONG = 1 << 10;
+    /** Frames of at least this length justify large reads. One such read could hold thousands of smaller frames. */
+    private static final int LARGE_FRAME_BYTES = 1 << 10;
 
     private final Http2LocalFlowController bodies;
     private final Http2Stream connection;
     private final Share share;
     private long counted;
 
-    // Of bodies that have come and were not taken yet, when that was looked at last.
+    // Unconsumed body bytes at the last count.
     private int waiting;
     private long frames;
 
@@ -60,7 +60,7 @@ final class Http2Limits extends Http2FrameListenerDecorator {
             throws Http2Exception {
         int length = data.readableBytes();
         int taken = super.onDataRead(context, stream, data, padding, isLast);
-        areLong = length >= LONG;
+        areLong = length >= LARGE_FRAME_BYTES;
         waiting += length;
         frames++;
         if (!count()) {
@@ -70,18 +70,18 @@ final class Http2Limits extends Http2FrameListenerDecorator {
         return taken;
     }
 
-    /** {@return whether bodies come in long frames} */
+    /** {@return whether bodies arrive in large frames} */
     boolean areLong() {
         return areLong;
     }
 
-    /** Counts what waits now; returns false if there is no memory for it. To be called once a second too. */
+    /** Updates the charge for unconsumed data, and returns false if memory has run out. Also call once per second. */
     boolean count() {
         int now = bodies.unconsumedBytes(connection);
         frames = waiting == 0 ? 0 : frames * Math.min(now, waiting) / waiting;
         waiting = now;
-        long held = now + FRAME * frames;
-        boolean taken = held == counted || share.take(held - counted);
+        long held = now + FRAME_OVERHEAD * frames;
+        boolean taken = held == counted || share.tryReserve(held - counted);
         counted = taken ? held : counted;
         return taken;
     }

@@ -9,12 +9,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Why a request is refused: a status, a code that stays the same, and a sentence that says what to do. */
+/** An HTTP error response: a status, a stable error code, and a message that says what to do. */
 public final class HttpException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
     private static final Logger LOG = System.getLogger("io.stave");
-    private static final String SOON = "1";
+    private static final String RETRY_AFTER_SECONDS = "1";
 
     private final int status;
     private final String code;
@@ -22,18 +22,18 @@ public final class HttpException extends RuntimeException {
     private transient byte @Nullable [] key;
 
     public HttpException(int status, String code, String message) {
-        // No stack trace: it is an answer, and a busy server gives many.
+        // No stack trace: this is an ordinary response, and a busy server produces many.
         super(message, null, false, false);
         this.status = status;
         this.code = code;
     }
 
-    /** A request that was not written as this server understands it. */
+    /** A malformed request. */
     public static HttpException invalid(String message) {
         return new HttpException(400, "INVALID_REQUEST", message);
     }
 
-    /** What a failure means to the client. */
+    /** Maps a failure to its error response. */
     public static HttpException of(Throwable failure) {
         if (failure instanceof HttpException known) {
             return known;
@@ -55,13 +55,13 @@ public final class HttpException extends RuntimeException {
             return new HttpException(
                     410,
                     "CHANGES_LOST",
-                    "changes behind this cursor may be missing; ask for a new one without 'after', then read all keys");
+                    "changes after this cursor may be missing; request a new cursor without 'after', then read all keys");
         }
         if (failure instanceof OutOfMemoryError) {
             return busy("there is not enough memory for this request now; try again soon");
         }
         LOG.log(Level.ERROR, "an HTTP request failed", failure);
-        return new HttpException(500, "INTERNAL_ERROR", "the server failed at this request; its log says why");
+        return new HttpException(500, "INTERNAL_ERROR", "the request failed; see the server log");
     }
 
     private static HttpException of(ServiceException failure) {
@@ -73,31 +73,31 @@ public final class HttpException extends RuntimeException {
                     case QUOTA_EXCEEDED, DISK_FULL -> 507;
                     case BUSY, UNAVAILABLE, MOVED -> 503;
                     case DAMAGED -> 500;
-                    // Many clients repeat by themselves what was answered with 5xx, and this must not be.
+                    // Not 5xx: many clients retry those automatically, which is unsafe here.
                     case OUTCOME_UNKNOWN, CROSS_SLOT -> 409;
                 };
         HttpException refusal =
                 new HttpException(status, failure.reason().name(), String.valueOf(failure.getMessage()));
-        return status == 503 ? refusal.with("Retry-After", SOON) : refusal;
+        return status == 503 ? refusal.with("Retry-After", RETRY_AFTER_SECONDS) : refusal;
     }
 
-    /** Too much is under way. */
+    /** The server is overloaded. */
     public static HttpException busy(String message) {
-        return new HttpException(503, "BUSY", message).with("Retry-After", SOON);
+        return new HttpException(503, "BUSY", message).with("Retry-After", RETRY_AFTER_SECONDS);
     }
 
     /** This server cannot serve the request now; a retry, or another node, may. */
     public static HttpException unavailable(String message) {
-        return new HttpException(503, "UNAVAILABLE", message).with("Retry-After", SOON);
+        return new HttpException(503, "UNAVAILABLE", message).with("Retry-After", RETRY_AFTER_SECONDS);
     }
 
-    /** Adds a header to the answer. */
+    /** Adds a response header. */
     public HttpException with(String name, String value) {
         headers.put(name, value);
         return this;
     }
 
-    /** Has the answer name the key that it is about. */
+    /** Includes the affected key in the response. */
     public HttpException about(byte[] concerned) {
         key = concerned;
         return this;
@@ -119,8 +119,8 @@ public final class HttpException extends RuntimeException {
         return headers;
     }
 
-    /** Whether the server is in trouble, and not the request wrong. */
-    boolean isFailure() {
+    /** Whether the server is at fault rather than the request. */
+    boolean isServerError() {
         return status >= 500 || code.equals(ServiceException.Reason.OUTCOME_UNKNOWN.name());
     }
 }

@@ -6,29 +6,30 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Requests of one event loop that need more memory than their connections may hold now. Each goes on as soon as there
- * is enough for it: none waits for those that came before, whose own connections may be what holds them up. What takes
- * much memory takes time too; so only some of it goes on before the event loop looks at its connections again.
+ * The requests of one event loop that are waiting for memory. The queue is not FIFO: each request resumes as soon as
+ * there is enough for it, because earlier ones may be blocked by their own connection's limit. Large requests also take
+ * time, so only a limited number of bytes is granted before the event loop returns to its connections.
  */
 public final class MemoryQueue {
 
-    /** What of a body is in memory before its connection is no longer read. */
-    private static final int BODY_BEGINNING = 128 << 10;
+    /** Body bytes that are buffered before a paused connection stops being read. */
+    private static final int BUFFERED_BODY_BYTES = 128 << 10;
 
-    /** Those who got so many bytes have had their turn, and others have theirs. */
-    private static final long TURN = 8 << 20;
+    /** Bytes granted before yielding to other work on the event loop. */
+    private static final long BYTES_PER_TURN = 8 << 20;
 
     private static final int TURN_MILLIS = 1;
 
-    /** So many may wait with the beginning of a body for which there is no memory either. */
-    private static final long MOST_UNPAID = Math.max(4, HeapBudget.WAITING_BODIES.bytes() / BODY_BEGINNING);
+    /** The maximum number of waiters whose buffered body bytes could not be reserved either. */
+    private static final long MAX_UNACCOUNTED_WAITERS =
+            Math.max(4, HeapBudget.WAITING_BODIES.bytes() / BUFFERED_BODY_BYTES);
 
     private record Waiting(Exchange exchange, long bytes, Runnable next, boolean paid, long until) {}
 
     private final Vertx vertx;
     private List<Waiting> queue = new ArrayList<>();
 
-    /** What was taken in this turn. */
+    /** Bytes granted in this turn. */
     private long spent;
 
     private boolean asksLater;
@@ -37,36 +38,37 @@ public final class MemoryQueue {
         this.vertx = vertx;
     }
 
-    /** Goes on when there is memory, at once or later; if that takes too long, the request is refused. */
+    /** Runs {@code next} once the memory is reserved, now or later. Rejects the request on timeout. */
     public void await(Exchange exchange, long bytes, Runnable next) {
         if (take(exchange, bytes)) {
-            askLater();
+            scheduleRetry();
             next.run();
             return;
         }
-        boolean paid = !exchange.isPaused() || exchange.memory().take(Math.min(bytes, BODY_BEGINNING));
-        if (!paid && queue.stream().filter(waiting -> !waiting.paid).count() >= MOST_UNPAID) {
-            throw tooLittle();
+        boolean paid = !exchange.isPaused() || exchange.memory().tryReserve(Math.min(bytes, BUFFERED_BODY_BYTES));
+        if (!paid && queue.stream().filter(waiting -> !waiting.paid).count() >= MAX_UNACCOUNTED_WAITERS) {
+            throw outOfMemory();
         }
-        queue.add(new Waiting(exchange, bytes, next, paid, System.nanoTime() + Exchange.PATIENCE));
-        askLater();
+        queue.add(new Waiting(exchange, bytes, next, paid, System.nanoTime() + Exchange.WAIT_TIMEOUT_NANOS));
+        scheduleRetry();
     }
 
     private boolean take(Exchange exchange, long bytes) {
-        boolean taken = spent < TURN && exchange.memory().take(bytes);
+        boolean taken = spent < BYTES_PER_TURN && exchange.memory().tryReserve(bytes);
         spent += taken ? bytes : 0;
         return taken;
     }
 
-    /** Begins the next turn soon, if there is somebody who waits for it or may have to. */
-    private void askLater() {
+    /** Schedules the next turn if requests are waiting or may have to. */
+    private void scheduleRetry() {
         if (!asksLater && (spent > 0 || !queue.isEmpty())) {
             asksLater = true;
-            long unused = vertx.setTimer(spent > 0 ? TURN_MILLIS : Exchange.PAUSE_MILLIS, timer -> ask());
+            long unused =
+                    vertx.setTimer(spent > 0 ? TURN_MILLIS : Exchange.RETRY_DELAY_MILLIS, timer -> retryWaiters());
         }
     }
 
-    private void ask() {
+    private void retryWaiters() {
         asksLater = false;
         spent = 0;
         List<Waiting> all = queue;
@@ -79,15 +81,15 @@ public final class MemoryQueue {
             if (take(exchange, waiting.bytes)) {
                 exchange.attempt(waiting.next);
             } else if (waiting.until - System.nanoTime() < 0) {
-                exchange.fail(tooLittle());
+                exchange.fail(outOfMemory());
             } else {
                 queue.add(waiting);
             }
         }
-        askLater();
+        scheduleRetry();
     }
 
-    public static HttpException tooLittle() {
-        return HttpException.busy("other requests need all the memory there is; nothing was done, try again soon");
+    public static HttpException outOfMemory() {
+        return HttpException.busy("other requests are using all the memory; nothing was done, try again soon");
     }
 }

@@ -1,92 +1,91 @@
 package io.stave.server.http.exchange;
 
-import io.stave.server.util.Memory.Share;
+import io.stave.server.util.MemoryBudget.Share;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import java.util.Map;
 
-/** The memory that a request holds, in the share of its connection. */
+/** Tracks the memory that one request holds within its connection's share. */
 public final class RequestMemory {
 
-    /** How often a letter of the line and headers is there. */
-    private static final long LETTER = 2;
+    /** Number of copies of each character of the request head. */
+    private static final long COPIES_PER_CHAR = 2;
 
     /**
-     * What a request takes beside its letters, if it is not the only one of its connection; with HTTP/2 it has two
-     * queues and three windows of its own.
+     * Fixed cost of each additional request on a connection. An HTTP/2 stream also has two queues and three windows.
      */
     private static final int OVERHEAD = 2_500;
 
-    private static final int OVERHEAD_OF_HTTP2 = 4_000;
+    private static final int HTTP2_OVERHEAD = 4_000;
 
-    /** What a header takes beside its letters. */
-    private static final int HEADER = 160;
+    /** Fixed cost of a header. */
+    private static final int HEADER_OVERHEAD = 160;
 
-    /** So many headers are in what a request takes in any case. */
-    private static final int USUAL_HEADERS = 16;
+    /** Number of headers covered by a request's base cost. */
+    private static final int FREE_HEADERS = 16;
 
     private final Share share;
     private long held;
 
-    /** That part of it which stays until nothing more comes of the request. */
+    /** The part that stays reserved until the request has been fully received. */
     private long head;
 
     RequestMemory(Share share) {
         this.share = share;
     }
 
-    /** {@return whether the connection may hold so many bytes more; they are given back when the request ends} */
-    public boolean take(long bytes) {
-        boolean taken = share.take(bytes);
+    /** {@return whether the bytes were reserved} They are released when the request ends. */
+    public boolean tryReserve(long bytes) {
+        boolean taken = share.tryReserve(bytes);
         held += taken ? bytes : 0;
         return taken;
     }
 
-    /** Takes note of bytes that cannot be refused. */
+    /** Charges bytes unconditionally. */
     void add(long bytes) {
         share.add(bytes);
         held += bytes;
     }
 
-    /** Gives back some of what was taken, if the end of the request has not done so. */
-    public void give(long bytes) {
+    /** Releases part of the reservation, unless the end of the request already has. */
+    public void free(long bytes) {
         long some = Math.min(bytes, held);
-        share.give(some);
+        share.release(some);
         held -= some;
     }
 
-    /** {@return how many bytes were taken} */
     long held() {
         return held;
     }
 
-    /** {@return what so many headers take beside their letters, above the usual} */
+    /** {@return the overhead of the headers beyond those in the base cost} */
     static long ofHeaders(int count) {
-        return (long) HEADER * Math.max(0, count - USUAL_HEADERS);
+        return (long) HEADER_OVERHEAD * Math.max(0, count - FREE_HEADERS);
     }
 
-    /** {@return whether there was memory for the line and headers} */
+    /** {@return whether memory for the request head was reserved} */
     boolean takeHead(HttpServerRequest request, boolean besideOthers) {
-        long bytes = besideOthers ? request.version() == HttpVersion.HTTP_2 ? OVERHEAD_OF_HTTP2 : OVERHEAD : 0;
-        bytes += LETTER * request.uri().length();
+        long bytes = besideOthers ? request.version() == HttpVersion.HTTP_2 ? HTTP2_OVERHEAD : OVERHEAD : 0;
+        bytes += COPIES_PER_CHAR * request.uri().length();
         int headers = 0;
         for (Map.Entry<String, String> header : request.headers()) {
-            bytes += LETTER * (header.getKey().length() + header.getValue().length());
+            bytes += COPIES_PER_CHAR
+                    * (header.getKey().length() + header.getValue().length());
             headers++;
         }
         bytes += ofHeaders(headers);
-        boolean taken = take(bytes);
+        boolean taken = tryReserve(bytes);
         head = taken ? bytes : 0;
         return taken;
     }
 
-    /** {@return whether it holds a body or an answer too} */
+    /** {@return whether memory is also held for a body or a response} */
     boolean isMoreThanHead() {
         return held > head;
     }
 
-    /** Gives back what was taken, with or without the line and headers. */
+    /** Releases the reservation, optionally keeping the part for the request head. */
     void release(boolean all) {
-        give(all ? held : held - head);
+        free(all ? held : held - head);
     }
 }

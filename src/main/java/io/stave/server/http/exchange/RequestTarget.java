@@ -10,31 +10,31 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** What a request is about: the path, and the parameters behind it. Both are decoded once, into bytes. */
+/** The path and query parameters of a request. Both are percent-decoded exactly once, into bytes. */
 public final class RequestTarget {
 
     private static final int ESCAPE_LENGTH = 3;
 
-    /** No request has so many. What comes behind them counts as one more, which is not known. */
-    private static final int MOST_PARAMETERS = 32;
+    /** More than any valid request has. The remainder counts as one unknown parameter. */
+    private static final int MAX_PARAMETERS = 32;
 
-    private static final int LONGEST_SHOWN = 40;
+    private static final int MAX_DISPLAY_LENGTH = 40;
 
-    private static final Pattern WHOLE_ADDRESS = Pattern.compile("[a-zA-Z][\\w+.-]*://([^/?]*)(.*)", Pattern.DOTALL);
+    private static final Pattern ABSOLUTE_URI = Pattern.compile("[a-zA-Z][\\w+.-]*://([^/?]*)(.*)", Pattern.DOTALL);
 
     private final @Nullable String host;
     private final String path;
     private final Map<String, String> parameters;
 
-    /** A parameter that is there more than once, or null. */
+    /** The name of a duplicated parameter, or null. */
     private final @Nullable String repeated;
 
     private RequestTarget(@Nullable String host, String path, String query) {
         this.host = host;
-        this.path = path.isEmpty() ? "/" : path; // of the server as a whole
+        this.path = path.isEmpty() ? "/" : path; // refers to the whole server
         Map<String, String> found = new TreeMap<>();
         String twice = null;
-        for (String part : query.split("&", MOST_PARAMETERS)) {
+        for (String part : query.split("&", MAX_PARAMETERS)) {
             int equals = part.indexOf('=');
             String name = equals < 0 ? part : part.substring(0, equals);
             if (!part.isEmpty() && found.put(name, equals < 0 ? "" : part.substring(equals + 1)) != null) {
@@ -45,13 +45,13 @@ public final class RequestTarget {
         this.repeated = twice;
     }
 
-    /** Takes apart what the first line of a request names. */
+    /** Parses the target of a request line. */
     public static RequestTarget of(String uri) {
         String host = null;
         String rest = uri;
         if (!uri.startsWith("/")) {
-            // As proxies are asked: http://host/path. Otherwise it is an asterisk, for the server as a whole.
-            Matcher whole = WHOLE_ADDRESS.matcher(uri);
+            // Absolute form, as sent to proxies: http://host/path. Anything else is "*", the whole server.
+            Matcher whole = ABSOLUTE_URI.matcher(uri);
             host = whole.matches() ? whole.group(1) : null;
             rest = whole.matches() ? whole.group(2) : "";
         }
@@ -61,33 +61,31 @@ public final class RequestTarget {
                 : new RequestTarget(host, rest.substring(0, question), rest.substring(question + 1));
     }
 
-    /** {@return the host that the request is for, which counts for more than its header; null if it names none} */
+    /** {@return the host in the request target, which overrides the Host header, or null} */
     @Nullable
     String host() {
         return host;
     }
 
-    /** {@return the path as it was sent} */
+    /** {@return the undecoded path} */
     public String path() {
         return path;
     }
 
-    /**
-     * Refuses other parameters than these, and any that is there more than once: a {@code ttl} that is misspelt, or
-     * that somebody else has added, must not go unnoticed.
-     */
+    /** Rejects unknown and duplicate parameters, so that a misspelled or injected {@code ttl} does not go unnoticed. */
     public void allow(String... names) {
         if (!parameters.isEmpty()) {
             List<String> allowed = Arrays.asList(names);
             for (String name : parameters.keySet()) {
                 if (!allowed.contains(name)) {
-                    String shown = name.length() <= LONGEST_SHOWN ? name : name.substring(0, LONGEST_SHOWN) + "...";
-                    throw HttpException.invalid("there is no parameter '" + shown + "' here, but "
+                    String shown =
+                            name.length() <= MAX_DISPLAY_LENGTH ? name : name.substring(0, MAX_DISPLAY_LENGTH) + "...";
+                    throw HttpException.invalid("unknown parameter '" + shown + "'; allowed: "
                             + (names.length == 0 ? "none" : String.join(", ", allowed)));
                 }
             }
             if (repeated != null) {
-                throw HttpException.invalid("the parameter '" + repeated + "' is there more than once");
+                throw HttpException.invalid("the parameter '" + repeated + "' is given more than once");
             }
         }
     }
@@ -96,26 +94,26 @@ public final class RequestTarget {
         return parameters.containsKey(name);
     }
 
-    /** {@return a parameter as text, or null if it is not there} */
+    /** {@return the parameter as text, or null if absent} */
     @Nullable
     public String text(String name) {
         byte[] bytes = bytes(name);
         return bytes == null ? null : new String(bytes, StandardCharsets.UTF_8);
     }
 
-    /** {@return a parameter's bytes, or null if it is not there} */
+    /** {@return the parameter as bytes, or null if absent} */
     public byte @Nullable [] bytes(String name) {
         String value = parameters.get(name);
         return value == null ? null : decode(value.replace('+', ' '));
     }
 
-    /** {@return what a parameter means that is written in base64, with either alphabet; null if it is not there} */
+    /** {@return the parameter decoded from standard or URL-safe base64, or null if absent} */
     public byte @Nullable [] base64(String name) {
         String value = parameters.get(name);
         return value == null ? null : base64(name, new String(decode(value), StandardCharsets.ISO_8859_1));
     }
 
-    /** Reads base64 with either alphabet, with padding or without. */
+    /** Decodes standard or URL-safe base64, with or without padding. */
     public static byte[] base64(String name, String text) {
         try {
             return Base64.getUrlDecoder().decode(text.replace('+', '-').replace('/', '_'));
@@ -138,7 +136,7 @@ public final class RequestTarget {
                 int low = i + 2 < text.length() ? Character.digit(text.charAt(i + 2), 16) : -1;
                 if (high < 0 || low < 0) {
                     throw HttpException.invalid(
-                            "after % come two hexadecimal digits in a URL, and %25 stands for % itself; there is '"
+                            "% in a URL must be followed by two hexadecimal digits (write %25 for % itself), found '"
                                     + text.substring(i, Math.min(i + ESCAPE_LENGTH, text.length())) + "'");
                 }
                 bytes[length++] = (byte) (high << 4 | low);

@@ -1,6 +1,6 @@
 package io.stave.server.http.exchange;
 
-import io.stave.server.util.Memory;
+import io.stave.server.util.MemoryBudget;
 import io.vertx.core.http.HttpConnection;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -10,35 +10,35 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends connections on which requests come too slowly, and requests that hold memory for long which others need. Looks
- * at them once a second.
+ * Closes connections whose requests arrive too slowly, and aborts requests that keep scarce memory for too long. Runs
+ * once per second.
  */
 public final class SlowClients {
 
     private static final Logger LOG = System.getLogger("io.stave");
 
-    /** For so long a connection may say nothing between requests. */
+    /** Idle timeout between requests. */
     public static final int IDLE_SECONDS = 75;
 
-    /** For so long the line and headers of a request may take. */
+    /** Timeout for the request line and headers. */
     static final int HEAD_SECONDS = 20;
 
-    /** After so long a body must have come at {@link #BYTES_PER_SECOND}. */
+    /** Grace period before {@link #MIN_BYTES_PER_SECOND} is enforced. */
     public static final int BODY_SECONDS = 20;
 
-    /** The least that a body must bring, on average since it began. */
-    public static final int BYTES_PER_SECOND = 1024;
+    /** The minimum average transfer rate of a body. */
+    public static final int MIN_BYTES_PER_SECOND = 1024;
 
-    /** For so long a client may hold memory without a move while there is little. */
-    static final int STUCK_SECONDS = 4;
+    /** How long a client may hold memory without progress while memory is scarce. */
+    static final int STALL_SECONDS = 4;
 
-    /** For so long a client may go on to send what was refused. */
-    private static final int REFUSED_SECONDS = 10;
+    /** How long a client may keep sending the body of a rejected request. */
+    private static final int DRAIN_SECONDS = 10;
 
-    private final Memory memory;
+    private final MemoryBudget memory;
     private final Map<HttpConnection, ClientConnection> clients = new HashMap<>();
 
-    public SlowClients(Memory memory) {
+    public SlowClients(MemoryBudget memory) {
         this.memory = memory;
     }
 
@@ -53,14 +53,14 @@ public final class SlowClients {
         }
     }
 
-    /** {@return who has sent a request} */
+    /** {@return the state of a connection} */
     public ClientConnection of(HttpConnection connection) {
         ClientConnection known = clients.get(connection);
         if (known != null) {
             return known;
         }
         ClientConnection ended = new ClientConnection(connection, memory);
-        ended.close(); // it may hold nothing, and so is refused
+        ended.close(); // a closed connection gets no memory, so its request is rejected
         return ended;
     }
 
@@ -70,10 +70,10 @@ public final class SlowClients {
         }
         int seconds = exchange.passed();
         boolean slow = exchange.response().ended()
-                ? seconds > REFUSED_SECONDS
-                : seconds > BODY_SECONDS && exchange.request().bytesRead() < (long) seconds * BYTES_PER_SECOND;
-        if (slow && exchange.isCall()) {
-            // Alone, for the other calls of the connection have nothing to do with it.
+                ? seconds > DRAIN_SECONDS
+                : seconds > BODY_SECONDS && exchange.request().bytesRead() < (long) seconds * MIN_BYTES_PER_SECOND;
+        if (slow && exchange.isGrpcCall()) {
+            // Fail only this call, not the others on the connection.
             exchange.fail(tooSlow());
             return false;
         }
@@ -84,33 +84,33 @@ public final class SlowClients {
         return new HttpException(
                 408,
                 "REQUEST_TOO_SLOW",
-                "the body came with less than " + BYTES_PER_SECOND + " bytes a second; nothing was done");
+                "the body arrived at less than " + MIN_BYTES_PER_SECOND + " bytes per second; nothing was done");
     }
 
-    /** To be called once a second. */
+    /** Call once per second. */
     public void check() {
         long now = System.nanoTime();
-        // Many who hold little each are none of them greedy, and leave nothing for a long request.
-        boolean scarce = memory.taken() > memory.most() / 2;
+        // Many small holders can starve a large request although none of them exceeds its share.
+        boolean scarce = memory.reserved() > memory.maxPerConnection() / 2;
         for (ClientConnection client : List.copyOf(clients.values())) {
             Exchange stuck = client.stuck();
             if (client.isTooSlow()) {
                 client.refuse(tooSlow());
                 var unused = client.connection().close();
-            } else if (client.share().isGreedy(now)) {
-                end(client, client.greediest());
+            } else if (client.share().isOverLimit(now)) {
+                end(client, client.largestRequest());
             } else if (scarce && stuck != null) {
                 end(client, stuck);
             }
         }
     }
 
-    /** One request after the other, for on a connection of HTTP/2 the others may be those of somebody else. */
+    /** Aborts one request at a time, since an HTTP/2 connection may carry requests of several clients. */
     private static void end(ClientConnection client, @Nullable Exchange exchange) {
         LOG.log(
                 Level.INFO,
-                "ended what " + client.connection().remoteAddress()
-                        + " has asked for: it held memory for seconds that others need");
+                "aborted a request from " + client.connection().remoteAddress()
+                        + ": it held scarce memory for several seconds");
         client.end(exchange);
     }
 }

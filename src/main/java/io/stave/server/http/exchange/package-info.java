@@ -1,4 +1,4 @@
-/** A request with its answer, whoever speaks HTTP or gRPC: what it asks for, who may, and the memory that it holds. */
+/** Request handling shared by HTTP and gRPC: target parsing, authorization, memory accounting and responses. */
 @NullMarked
 package io.stave.server.http.exchange;
 

@@ -10,7 +10,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
-import io.stave.server.http.routes.Operations;
+import io.stave.server.http.routes.BatchOperations;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Value;
 import io.vertx.core.Future;
@@ -30,46 +30,46 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call of gRPC: a request over HTTP/2 whose body is messages, each behind five bytes. The answer is alike, and ends
- * with a status.
+ * One gRPC call over HTTP/2. Request and response are sequences of messages, each with a five-byte prefix, and the
+ * response ends with a status trailer.
  */
 public final class GrpcCall {
 
-    /** What becomes of the messages of a client. */
+    /** Consumes the client's messages. */
     interface Receiver<T> {
 
-        /** Takes a message; the next one comes when the future is complete. */
+        /** Receives a message. The next one is delivered when the future completes. */
         CompletableFuture<? extends @Nullable Object> message(T message);
 
-        /** There are no more. */
+        /** Called after the last message. */
         void end();
     }
 
     private static final CharSequence TYPE = HttpHeaders.createOptimized("application/grpc");
-    private static final String TYPE_WITH_FORM = TYPE + "+proto";
+    private static final String PROTO_TYPE = TYPE + "+proto";
 
-    /** Whether the message is compressed, and how long it is. */
+    /** The compression flag and the message length. */
     private static final int PREFIX_LENGTH = 1 + Integer.BYTES;
 
-    /** A value that is kept whole, and everything that is said about it. */
-    private static final int LONGEST_MESSAGE = Value.CHUNK_LENGTH + (128 << 10);
+    /** The largest unchunked value plus its metadata. */
+    private static final int MAX_MESSAGE_BYTES = Value.CHUNK_LENGTH + (128 << 10);
 
-    /** The operations of a batch, and what else is said about it, or may be in later releases. */
-    private static final int MOST_FIELDS = Operations.MOST_OPERATIONS + 100;
+    /** The operations of a batch, plus headroom for its other fields, present and future. */
+    private static final int MAX_FIELDS = BatchOperations.MAX_OPERATIONS + 100;
 
-    private static final int SHORTEST_FIELD = 2;
+    private static final int MIN_FIELD_BYTES = 2;
 
-    /** A message is there as it came, and once more as what is made of it; the collector may take twice the space. */
+    /** A message is held both raw and parsed, and the garbage collector may double each. */
     private static final long MEMORY_FACTOR = 4;
 
-    private static final CompletableFuture<@Nullable Void> TAKEN = CompletableFuture.completedFuture(null);
+    private static final CompletableFuture<@Nullable Void> DONE = CompletableFuture.completedFuture(null);
 
     private final Exchange exchange;
     private final MemoryQueue memory;
     private final HttpServerResponse response;
     private final byte[] prefix = new byte[PREFIX_LENGTH];
 
-    /** What is being filled: the prefix, or a message. */
+    /** The buffer being filled: the prefix or a message. */
     private byte[] part = prefix;
 
     private int filled;
@@ -82,28 +82,28 @@ public final class GrpcCall {
         this.exchange = exchange;
         this.memory = memory;
         this.response = exchange.response();
-        exchange.refuseBy(this::refuse);
+        exchange.setErrorHandler(this::refuse);
         response.closeHandler(closed -> exchange.end())
                 .putHeader(HttpHeaders.CONTENT_TYPE, TYPE)
                 .exceptionHandler(reset -> exchange.end());
     }
 
-    /** {@return whether a request is a call} */
+    /** {@return whether the request is a gRPC call} */
     public static boolean isCall(HttpServerRequest request) {
         if (request.version() != HttpVersion.HTTP_2 || request.method() != HttpMethod.POST) {
             return false;
         }
         String type = request.headers().get(HttpHeaders.CONTENT_TYPE);
-        return type != null && (TYPE.toString().equals(type) || type.equals(TYPE_WITH_FORM));
+        return type != null && (TYPE.toString().equals(type) || type.equals(PROTO_TYPE));
     }
 
     Exchange exchange() {
         return exchange;
     }
 
-    // The messages of the client.
+    // Receiving.
 
-    /** Goes on with the only message of the client. */
+    /** Receives the single message of a unary request. */
     <T extends Message> void receive(Parser<T> parser, Consumer<T> next) {
         receive(parser, new Receiver<>() {
             private @Nullable T only;
@@ -111,17 +111,17 @@ public final class GrpcCall {
             @Override
             public CompletableFuture<?> message(T message) {
                 if (only != null) {
-                    throw HttpException.invalid("this method takes one message");
+                    throw HttpException.invalid("this method accepts only one message");
                 }
                 only = message;
-                return TAKEN;
+                return DONE;
             }
 
             @Override
             public void end() {
                 T message = only;
                 if (message == null) {
-                    throw HttpException.invalid("this method takes a message");
+                    throw HttpException.invalid("this method requires a message");
                 }
                 only = null;
                 next.accept(message);
@@ -129,13 +129,13 @@ public final class GrpcCall {
         });
     }
 
-    /** Has the messages of the client come to somebody, one after the other. */
+    /** Delivers the client's messages to the receiver in order. */
     <T extends Message> void receive(Parser<T> parser, Receiver<T> receiver) {
         exchange.receive(data -> exchange.attempt(() -> add(data, 0, parser, receiver)), end -> {
             exchange.received();
             exchange.attempt(() -> {
                 if (part != prefix || filled > 0) {
-                    throw HttpException.invalid("the last message is not whole");
+                    throw HttpException.invalid("the last message is truncated");
                 }
                 if (!ended) {
                     receiver.end();
@@ -156,12 +156,12 @@ public final class GrpcCall {
             }
             int rest = from;
             Runnable next = () -> {
-                exchange.memory().give(data.length());
+                exchange.memory().free(data.length());
                 add(data, rest, parser, receiver);
             };
             if (!take(parser, receiver, next)) {
-                if (!exchange.memory().take(data.length())) {
-                    throw MemoryQueue.tooLittle(); // the messages behind this one have to wait
+                if (!exchange.memory().tryReserve(data.length())) {
+                    throw MemoryQueue.outOfMemory(); // the following messages must stay buffered
                 }
                 return;
             }
@@ -169,9 +169,9 @@ public final class GrpcCall {
     }
 
     /**
-     * Does something with the part that is full.
+     * Processes the completed prefix or message.
      *
-     * @param rest what to go on with later, if the result is false
+     * @param rest runs later if this returns false
      */
     private <T extends Message> boolean take(Parser<T> parser, Receiver<T> receiver, Runnable rest) {
         byte[] full = part;
@@ -179,13 +179,13 @@ public final class GrpcCall {
         if (full == prefix) {
             int length = length();
             long needed = MEMORY_FACTOR * length - memoryTaken;
-            if (needed > 0 && exchange.memory().take(needed)) {
+            if (needed > 0 && exchange.memory().tryReserve(needed)) {
                 memoryTaken += needed;
             } else if (needed > 0) {
                 hold();
                 reserve(needed, () -> {
                     part = new byte[length];
-                    goOn(rest);
+                    proceed(rest);
                 });
                 return false;
             }
@@ -201,7 +201,7 @@ public final class GrpcCall {
             return true;
         }
         hold();
-        exchange.then(taken, nothing -> goOn(rest));
+        exchange.then(taken, nothing -> proceed(rest));
         return false;
     }
 
@@ -210,7 +210,7 @@ public final class GrpcCall {
         exchange.pause();
     }
 
-    private void goOn(Runnable rest) {
+    private void proceed(Runnable rest) {
         held = false;
         rest.run();
         if (!held && !ended) {
@@ -218,7 +218,7 @@ public final class GrpcCall {
         }
     }
 
-    /** Takes memory for the rest of the call, beside what it has, and then goes on. */
+    /** Reserves additional memory for the rest of the call, then runs {@code next}. */
     void reserve(long bytes, Runnable next) {
         memory.await(exchange, bytes, () -> {
             memoryTaken += bytes;
@@ -231,12 +231,12 @@ public final class GrpcCall {
         if (prefix[0] != 0) {
             throw new HttpException(501, "INVALID_REQUEST", "messages must not be compressed");
         }
-        if (length < 0 || length > LONGEST_MESSAGE) {
+        if (length < 0 || length > MAX_MESSAGE_BYTES) {
             throw new HttpException(
                     413,
                     "VALUE_TOO_LONG",
-                    "a message has at most " + LONGEST_MESSAGE
-                            + " bytes; longer values go through Upload, longer batches are to be sent in parts");
+                    "message exceeds " + MAX_MESSAGE_BYTES
+                            + " bytes; use Upload for large values, and split large batches");
         }
         return length;
     }
@@ -244,41 +244,41 @@ public final class GrpcCall {
     static <T extends Message> T parse(byte[] bytes, Parser<T> parser) {
         try {
             requireFewFields(bytes);
-            // Keys and values are not copied, but refer to the message.
+            // Keys and values alias the message instead of being copied.
             CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
             in.enableAliasing(true);
-            // Fields that this release does not know may take a hundred times their length.
+            // Retained unknown fields can take a hundred times their encoded size.
             return DiscardUnknownFieldsParser.wrap(parser).parseFrom(in);
         } catch (IOException e) {
-            throw HttpException.invalid("this is no message of this method: " + e.getMessage());
+            throw HttpException.invalid("malformed message for this method: " + e.getMessage());
         }
     }
 
-    /** Refuses half a million empty operations, which fit into a message, before there is an object for each. */
+    /** Limits the field count before parsing: half a million empty operations fit into one message. */
     private static void requireFewFields(byte[] bytes) throws IOException {
-        if (bytes.length / SHORTEST_FIELD <= MOST_FIELDS) {
+        if (bytes.length / MIN_FIELD_BYTES <= MAX_FIELDS) {
             return;
         }
         CodedInputStream in = CodedInputStream.newInstance(bytes);
         int count = 0;
         for (int tag = in.readTag(); tag != 0 && in.skipField(tag); tag = in.readTag()) {
             count++;
-            if (count > MOST_FIELDS) {
-                throw Operations.tooManyOperations();
+            if (count > MAX_FIELDS) {
+                throw BatchOperations.tooManyOperations();
             }
         }
     }
 
-    // The answer.
+    // Responding.
 
-    /** Sends a message; the future completes when it has left. */
+    /** Sends a message. The future completes when it has been written. */
     Future<Void> write(MessageLite message) {
         count();
         return response.write(Exchange.buffer(framed(message)));
     }
 
     /** Sends the only message, and ends the call. */
-    void answer(MessageLite message) {
+    void respond(MessageLite message) {
         var unused = write(message);
         end();
     }
@@ -290,12 +290,12 @@ public final class GrpcCall {
         try {
             message.writeTo(CodedOutputStream.newInstance(bytes, start, length));
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // it writes into memory
+            throw new UncheckedIOException(e); // impossible for in-memory output
         }
         return bytes;
     }
 
-    /** Ends the call: everything was done. */
+    /** Ends the call with status OK. */
     void end() {
         end(0);
     }
@@ -313,7 +313,7 @@ public final class GrpcCall {
         response.putTrailer("grpc-status", Integer.toString(status));
         response.end().onComplete(sent -> {
             if (!exchange.request().isEnded() && !response.closed()) {
-                // Nobody reads the rest. The client has its answer, and this is no error.
+                // The rest of the request is not needed. The client has its response, so reset with NO_ERROR.
                 var unused = response.reset(0);
             }
             exchange.end();
@@ -329,7 +329,7 @@ public final class GrpcCall {
         refusal.headers().forEach((name, value) -> {
             switch (name) {
                 case "Retry-After" ->
-                    // What clients wait for by themselves, if they are set up to try again.
+                    // Clients with a retry policy honor this delay automatically.
                     response.putTrailer(
                             "grpc-retry-pushback-ms", Long.toString(TimeUnit.SECONDS.toMillis(Long.parseLong(value))));
                 case "ETag" -> response.putTrailer("stave-version", value.replace("\"", ""));
@@ -339,7 +339,7 @@ public final class GrpcCall {
         end(status(refusal));
     }
 
-    /** The number that {@code google.rpc.Code} has for a case. */
+    /** Maps an error to its {@code google.rpc.Code}. */
     private static int status(HttpException refusal) {
         return switch (refusal.status()) {
             case 401 -> 16; // UNAUTHENTICATED
@@ -347,9 +347,9 @@ public final class GrpcCall {
             case 404 -> 5; // NOT_FOUND
             case 406, 422 -> 9; // FAILED_PRECONDITION
             case 408 -> 4; // DEADLINE_EXCEEDED
-            // UNKNOWN, which clients do not repeat by themselves; else INVALID_ARGUMENT
+            // UNKNOWN, which clients do not retry automatically, or INVALID_ARGUMENT
             case 409 -> refusal.code().equals(Reason.OUTCOME_UNKNOWN.name()) ? 2 : 3;
-            case 412 -> 10; // ABORTED, which is for a test-and-set that fails
+            case 412 -> 10; // ABORTED, the code for a failed test-and-set
             case 410, 416 -> 11; // OUT_OF_RANGE
             case 429, 507 -> 8; // RESOURCE_EXHAUSTED
             case 500 -> refusal.code().equals(Reason.DAMAGED.name()) ? 15 : 13; // DATA_LOSS, INTERNAL
@@ -359,7 +359,7 @@ public final class GrpcCall {
         };
     }
 
-    /** A text as it may stand in a trailer: all but printable ASCII as {@code %41}. */
+    /** Percent-encodes everything but printable ASCII, for use in a trailer. */
     private static String escaped(String text) {
         StringBuilder escaped = new StringBuilder();
         for (byte octet : text.getBytes(StandardCharsets.UTF_8)) {

@@ -18,30 +18,27 @@ import io.stave.server.grpc.reflection.ServerReflectionResponse;
 import io.stave.server.grpc.reflection.ServiceResponse;
 import io.stave.server.grpc.v1.Stave;
 import io.stave.server.http.exchange.Exchange;
-import io.stave.server.http.exchange.Guard;
+import io.stave.server.http.exchange.HttpAuthorizer;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.http.exchange.RequestMemory;
-import io.stave.server.http.routes.Reports;
+import io.stave.server.http.routes.StatusHandler;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Answers calls of gRPC: the key-value service, the standard one for probes, and the one that tells tools what there
- * is.
- */
+/** Dispatches gRPC calls to the key-value service and to the standard health and reflection services. */
 public final class GrpcFrontEnd {
 
-    /** Where probes ask. */
+    /** The path of the health check. */
     public static final String HEALTH = "/grpc.health.v1.Health/Check";
 
     private static final int NOT_FOUND = 5;
     private static final String REFLECTION = "/ServerReflectionInfo";
 
-    /** Files by their names, and by the names of all that they define. Only made when a tool asks. */
+    /** File descriptors by file name and by symbol. Initialized on the first reflection request. */
     private static final class Files {
         static final Map<String, FileDescriptor> BY_NAME = new HashMap<>();
 
@@ -77,12 +74,12 @@ public final class GrpcFrontEnd {
         }
     }
 
-    private final Guard guard;
+    private final HttpAuthorizer guard;
     private final MemoryQueue memory;
-    private final Reports reports;
+    private final StatusHandler reports;
     private final GrpcStore store;
 
-    public GrpcFrontEnd(Guard guard, MemoryQueue memory, Reports reports, GrpcStore store) {
+    public GrpcFrontEnd(HttpAuthorizer guard, MemoryQueue memory, StatusHandler reports, GrpcStore store) {
         this.guard = guard;
         this.memory = memory;
         this.reports = reports;
@@ -93,20 +90,20 @@ public final class GrpcFrontEnd {
         return List.of(Stave.getDescriptor(), HealthOuterClass.getDescriptor(), Reflection.getDescriptor());
     }
 
-    /** Answers a call; what is thrown is the answer too. */
+    /** Handles a call. A thrown exception becomes the response. */
     public void handle(Exchange exchange) {
         GrpcCall call = new GrpcCall(exchange, memory);
         String path = exchange.target().path();
         if (path.startsWith(GrpcStore.PATH)) {
-            guard.identify(exchange); // before a message is received
+            guard.identify(exchange); // before receiving any message
             store.handle(call, path.substring(GrpcStore.PATH.length()));
             return;
         }
         switch (path) {
-            // As /readyz: probes have no tokens.
+            // Unauthenticated like /readyz, since probes have no token.
             case HEALTH -> call.receive(HealthCheckRequest.parser(), request -> check(call, request.getService()));
             case "/grpc.reflection.v1.ServerReflection" + REFLECTION,
-                    // By which older tools know the same.
+                    // The name that older tools use.
                     "/grpc.reflection.v1alpha.ServerReflection" + REFLECTION -> {
                 guard.identify(exchange);
                 reflect(call);
@@ -119,9 +116,9 @@ public final class GrpcFrontEnd {
         if (!service.isEmpty() && !GrpcStore.PATH.equals("/" + service + "/")) {
             throw new HttpException(404, "NOT_FOUND", "there is no service '" + service + "'");
         }
-        reports.reasonsToWait(
+        reports.notReadyReasons(
                 call.exchange(),
-                reasons -> call.answer(HealthCheckResponse.newBuilder()
+                reasons -> call.respond(HealthCheckResponse.newBuilder()
                         .setStatus(reasons.isEmpty() ? ServingStatus.SERVING : ServingStatus.NOT_SERVING)
                         .build()));
     }
@@ -133,12 +130,12 @@ public final class GrpcFrontEnd {
                 ServerReflectionResponse answer = reflected(request);
                 int length = answer.getSerializedSize();
                 RequestMemory memory = call.exchange().memory();
-                if (!memory.take(length)) {
-                    throw MemoryQueue.tooLittle();
+                if (!memory.tryReserve(length)) {
+                    throw MemoryQueue.outOfMemory();
                 }
                 return call.write(answer)
-                        .onSuccess(sent -> memory.give(length))
-                        .otherwiseEmpty() // a client who has gone is no failure
+                        .onSuccess(sent -> memory.free(length))
+                        .otherwiseEmpty() // a disconnected client is not a failure
                         .toCompletionStage()
                         .<@Nullable Void>thenApply(sent -> null)
                         .toCompletableFuture();
@@ -171,9 +168,8 @@ public final class GrpcFrontEnd {
                             names.addService(ServiceResponse.newBuilder().setName(service.getFullName()))));
             answer.setListServicesResponse(names);
         } else {
-            answer.setErrorResponse(ErrorResponse.newBuilder()
-                    .setErrorCode(NOT_FOUND)
-                    .setErrorMessage("there is nothing of that name"));
+            answer.setErrorResponse(
+                    ErrorResponse.newBuilder().setErrorCode(NOT_FOUND).setErrorMessage("no such file or symbol"));
         }
         return answer.build();
     }

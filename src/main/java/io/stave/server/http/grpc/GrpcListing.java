@@ -14,26 +14,26 @@ import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Value;
 import io.stave.server.util.Grant.Right;
-import io.stave.server.util.Shared;
+import io.stave.server.util.ServerContext;
 import io.vertx.core.Future;
 import org.jspecify.annotations.Nullable;
 
-/** Keys on their way to a client of gRPC, page after page, as fast as it reads them. */
+/** Streams a key listing to a gRPC client page by page, as fast as the client reads. */
 final class GrpcListing {
 
-    /** So many keys are listed together. */
-    private static final int PAGE = 1_000;
+    /** Keys read per page. */
+    private static final int PAGE_KEYS = 1_000;
 
-    /** A message of a list ends after so many bytes. */
+    /** A message is closed once it exceeds this size. */
     private static final int MESSAGE_BYTES = 256 << 10;
 
-    /** A key or value is there as it was read, and as it is sent. */
+    /** Keys and values are held twice: as read and as sent. */
     private static final long MEMORY_FACTOR = 2;
 
-    /** What a key takes however short it is. */
+    /** Fixed memory cost per key. */
     private static final int OVERHEAD = 200;
 
-    private final Shared shared;
+    private final ServerContext shared;
     private final GrpcStore store;
     private final GrpcCall call;
     private final Exchange exchange;
@@ -43,7 +43,7 @@ final class GrpcListing {
     private final Consistency consistency;
     private long left;
 
-    GrpcListing(Shared shared, GrpcStore store, GrpcCall call, MemoryQueue memory, ListRequest request) {
+    GrpcListing(ServerContext shared, GrpcStore store, GrpcCall call, MemoryQueue memory, ListRequest request) {
         this.shared = shared;
         this.store = store;
         this.call = call;
@@ -64,7 +64,7 @@ final class GrpcListing {
         byte[] prefix = request.getPrefix().toByteArray();
         pages.read(
                 exchange,
-                (int) Math.min(left, PAGE),
+                (int) Math.min(left, PAGE_KEYS),
                 request.getValues(),
                 limit -> shared.service().list(namespace, prefix, after, limit, request.getValues(), consistency),
                 (page, held) -> {
@@ -80,7 +80,7 @@ final class GrpcListing {
                 + (value == null ? 0 : HashJson.memory(value, MEMORY_FACTOR));
     }
 
-    /** Sends a page from one of its keys on, as fast as the client reads. */
+    /** Sends a page starting at index {@code from}, as fast as the client reads. */
     private void send(Page page, int from, long lag, long taken) {
         ListResponse.Builder message = ListResponse.newBuilder().setLagMillis(lag);
         long bytes = 0;
@@ -102,7 +102,7 @@ final class GrpcListing {
             } else if (rest < page.items().size()) {
                 exchange.attempt(() -> send(page, rest, lag, taken));
             } else {
-                exchange.memory().give(taken);
+                exchange.memory().free(taken);
                 exchange.attempt(() -> next(page.next()));
             }
         });
@@ -113,6 +113,6 @@ final class GrpcListing {
                 ? Entry.newBuilder()
                         .setKey(UnsafeByteOperations.unsafeWrap(item.key()))
                         .build()
-                : GrpcMessages.entry(item.key(), item.value(), !item.value().isLong());
+                : GrpcMessages.entry(item.key(), item.value(), !item.value().isChunked());
     }
 }

@@ -8,9 +8,9 @@ import io.stave.server.grpc.v1.Entry;
 import io.stave.server.grpc.v1.PutRequest;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.routes.HashJson;
+import io.stave.server.http.routes.KeyWriteHandler;
 import io.stave.server.http.routes.Preconditions;
 import io.stave.server.http.routes.Representation;
-import io.stave.server.http.routes.ValueWriter;
 import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
 import io.stave.server.service.KeyValueService.Consistency;
@@ -20,7 +20,7 @@ import io.stave.server.service.Value;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** What the fields of {@code stave.v1} mean to the service. */
+/** Converts between {@code stave.v1} messages and the service's types. */
 final class GrpcMessages {
 
     private static final int MILLIS = 1_000;
@@ -33,7 +33,7 @@ final class GrpcMessages {
             case CONSISTENCY_UNSPECIFIED, CONSISTENCY_QUORUM -> Consistency.QUORUM;
             case CONSISTENCY_ONE -> Consistency.ONE;
             case CONSISTENCY_ALL -> Consistency.ALL;
-            case UNRECOGNIZED -> throw HttpException.invalid("this server does not know the consistency");
+            case UNRECOGNIZED -> throw HttpException.invalid("unknown consistency level");
         };
     }
 
@@ -43,14 +43,14 @@ final class GrpcMessages {
             case EXISTS -> condition.getExists() ? Condition.PRESENT : Condition.ABSENT;
             case VERSION -> {
                 if (condition.getVersion() < 1) {
-                    throw HttpException.invalid("a version is 1 or more");
+                    throw HttpException.invalid("version must be at least 1");
                 }
                 yield Condition.version(condition.getVersion());
             }
         };
     }
 
-    /** Whether a condition holds, as far as is known before the write that depends on it. */
+    /** Checks a write's condition in advance, against the current value. */
     static boolean holds(io.stave.server.grpc.v1.Condition condition, @Nullable Value found) {
         return switch (condition.getConditionCase()) {
             case CONDITION_NOT_SET -> true;
@@ -59,7 +59,7 @@ final class GrpcMessages {
         };
     }
 
-    /** What to answer if it does not. */
+    /** The error for a failed condition. */
     static HttpException failed(@Nullable Value found) {
         HttpException refusal = new HttpException(
                 412,
@@ -73,7 +73,7 @@ final class GrpcMessages {
         return new HttpException(404, "KEY_NOT_FOUND", "there is no such key");
     }
 
-    /** {@return when a value expires that is written now} */
+    /** {@return the expiry of a value written now} */
     static long expiry(PutRequest request, long now) {
         return request.hasTtl()
                 ? expiry(request.getTtl(), now)
@@ -83,13 +83,13 @@ final class GrpcMessages {
     static long expiry(com.google.protobuf.Duration ttl, long now) {
         try {
             Duration life = Duration.ofSeconds(ttl.getSeconds(), ttl.getNanos());
-            if (ValueWriter.isTtl(life)) {
+            if (KeyWriteHandler.isTtl(life)) {
                 return Command.in(life.toMillis());
             }
         } catch (ArithmeticException e) {
-            // The same answer.
+            // Rejected below.
         }
-        throw HttpException.invalid("a 'ttl' is longer than nothing, and at most 100 years");
+        throw HttpException.invalid("'ttl' must be positive and at most 100 years");
     }
 
     static byte[] value(ByteString bytes) {
@@ -97,21 +97,22 @@ final class GrpcMessages {
             throw new HttpException(
                     413,
                     "VALUE_TOO_LONG",
-                    "here a value has at most " + Value.CHUNK_LENGTH + " bytes; longer ones go through Upload");
+                    "value exceeds " + Value.CHUNK_LENGTH + " bytes; use Upload for large values");
         }
         return bytes.toByteArray();
     }
 
-    /** {@return what makes a request recognised when it comes again, or null if it is not to be} */
+    /** {@return the fingerprint by which a retry is recognized, or null without an idempotency key} */
     static @Nullable Idempotency idempotency(Namespace namespace, String name, MessageLite request) {
         return name.isEmpty()
                 ? null
-                : ValueWriter.idempotency(namespace, name, request.getClass().getSimpleName(), request.toByteArray());
+                : KeyWriteHandler.idempotency(
+                        namespace, name, request.getClass().getSimpleName(), request.toByteArray());
     }
 
-    /** {@return a key with what is known of it, with or without its bytes} */
+    /** {@return the entry for a key, with or without the value's bytes} */
     static Entry entry(byte[] key, Value found, boolean bytes) {
-        Value value = HashJson.shown(found);
+        Value value = HashJson.render(found);
         Entry.Builder entry = Entry.newBuilder()
                 .setKey(UnsafeByteOperations.unsafeWrap(key))
                 .setLength(value.length())

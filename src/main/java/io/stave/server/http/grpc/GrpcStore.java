@@ -19,24 +19,24 @@ import io.stave.server.grpc.v1.PutResponse;
 import io.stave.server.grpc.v1.UploadRequest;
 import io.stave.server.grpc.v1.WatchRequest;
 import io.stave.server.http.exchange.Exchange;
-import io.stave.server.http.exchange.Guard;
+import io.stave.server.http.exchange.HttpAuthorizer;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
+import io.stave.server.http.routes.BatchOperations;
+import io.stave.server.http.routes.BatchOperations.Kind;
 import io.stave.server.http.routes.HashJson;
-import io.stave.server.http.routes.ManyKeys;
-import io.stave.server.http.routes.Operations;
-import io.stave.server.http.routes.Operations.Kind;
+import io.stave.server.http.routes.KeyReadHandler;
+import io.stave.server.http.routes.KeyWriteHandler;
+import io.stave.server.http.routes.MultiKeyHandler;
 import io.stave.server.http.routes.Representation;
 import io.stave.server.http.routes.ValueFinder;
-import io.stave.server.http.routes.ValueReader;
-import io.stave.server.http.routes.ValueWriter;
 import io.stave.server.metrics.HotKeys;
-import io.stave.server.metrics.Requests;
+import io.stave.server.metrics.RequestMetrics;
 import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.Transaction;
@@ -44,7 +44,7 @@ import io.stave.server.service.Transaction.Idempotency;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import io.stave.server.util.Grant.Right;
-import io.stave.server.util.Shared;
+import io.stave.server.util.ServerContext;
 import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.List;
@@ -57,36 +57,36 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The methods of {@code stave.v1.Store}. */
+/** Implements the {@code stave.v1.Store} gRPC service. */
 public final class GrpcStore {
 
-    /** What the paths of the methods begin with. */
+    /** The path prefix of the service's methods. */
     static final String PATH = "/stave.v1.Store/";
 
-    /** A value is there once more in the message that brings it, and the collector may take twice the space. */
+    /** A value is copied into its response message, and the garbage collector may double each copy. */
     private static final long MEMORY_FACTOR = 4;
 
-    private final Shared shared;
-    private final Guard guard;
-    private final HotKeys.Listener hotKeys;
+    private final ServerContext shared;
+    private final HttpAuthorizer guard;
+    private final HotKeys.Sampler hotKeys;
     private final MemoryQueue memory;
     private final ValueFinder finder;
     private final GrpcStreams streams;
-    private final Requests.Kind get;
-    private final Requests.Kind put;
-    private final Requests.Kind delete;
-    private final Requests.Kind add;
-    private final Requests.Kind batch;
-    private final Requests.Kind changes;
-    private final Requests.Kind list;
+    private final RequestMetrics.Kind get;
+    private final RequestMetrics.Kind put;
+    private final RequestMetrics.Kind delete;
+    private final RequestMetrics.Kind add;
+    private final RequestMetrics.Kind batch;
+    private final RequestMetrics.Kind changes;
+    private final RequestMetrics.Kind list;
 
     public GrpcStore(
-            Shared shared,
-            Guard guard,
-            HotKeys.Listener hotKeys,
+            ServerContext shared,
+            HttpAuthorizer guard,
+            HotKeys.Sampler hotKeys,
             MemoryQueue memory,
-            ValueReader reader,
-            ValueWriter writer) {
+            KeyReadHandler reader,
+            KeyWriteHandler writer) {
         this.shared = shared;
         this.memory = memory;
         this.finder = new ValueFinder(memory);
@@ -102,7 +102,6 @@ public final class GrpcStore {
         this.list = shared.requests().kind("grpc", "list");
     }
 
-    /** Answers a call. */
     void handle(GrpcCall call, String method) {
         Exchange exchange = call.exchange();
         switch (method) {
@@ -148,40 +147,40 @@ public final class GrpcStore {
         }
     }
 
-    /** Likewise, for a request about several keys. */
+    /** Authorizes a multi-key request or throws. */
     Namespace admit(GrpcCall call, Right needed, String name) {
         Namespace namespace = name.isEmpty() ? Namespace.DEFAULT : Namespace.of(name);
         guard.admit(call.exchange(), needed, namespace);
         return namespace;
     }
 
-    /** Lets a request about one key in, or refuses it. */
-    Key admit(GrpcCall call, Right needed, String namespace, ByteString bytes) {
+    /** Authorizes a single-key request or throws. */
+    NamespacedKey admit(GrpcCall call, Right needed, String namespace, ByteString bytes) {
         return key(call, admit(call, needed, namespace), bytes);
     }
 
-    private Key key(GrpcCall call, Namespace namespace, ByteString bytes) {
-        Key key = Key.of(namespace, bytes.toByteArray());
+    private NamespacedKey key(GrpcCall call, Namespace namespace, ByteString bytes) {
+        NamespacedKey key = NamespacedKey.of(namespace, bytes.toByteArray());
         Exchange exchange = call.exchange();
         exchange.nameAs(() -> exchange.target().path() + " " + new String(key.bytes(), StandardCharsets.UTF_8));
-        hotKeys.asked(namespace, key);
+        hotKeys.onRequest(namespace, key);
         return key;
     }
 
-    // One key.
+    // Single-key methods.
 
     private void get(GrpcCall call, GetRequest request) {
-        Key key = admit(call, Right.READ, request.getNamespace(), request.getKey());
+        NamespacedKey key = admit(call, Right.READ, request.getNamespace(), request.getKey());
         Predicate<Value> wanted = value -> !request.getWithoutValue() && value.version() != request.getKnownVersion();
         find(call, key, GrpcMessages.consistency(request.getConsistency()), wanted, (value, lag) -> {
             boolean bytes = wanted.test(value);
-            if (bytes && value.isLong()) {
+            if (bytes && value.isChunked()) {
                 throw new HttpException(
                         406,
                         "VALUE_TOO_LONG",
-                        "the value has " + value.length() + " bytes, too many for one message; get it by Download");
+                        "the value has " + value.length() + " bytes, too large for one message; use Download");
             }
-            call.answer(GetResponse.newBuilder()
+            call.respond(GetResponse.newBuilder()
                     .setEntry(GrpcMessages.entry(key.bytes(), value, bytes))
                     .setLagMillis(lag)
                     .build());
@@ -189,18 +188,23 @@ public final class GrpcStore {
     }
 
     /**
-     * Finds a value, and memory to send it.
+     * Reads a value and reserves memory to send it.
      *
-     * @param wanted whether its bytes are to be sent
-     * @param next gets the value, and for how many milliseconds it may be old
+     * @param wanted whether its bytes will be sent
+     * @param next receives the value and its maximum staleness in milliseconds
      */
-    void find(GrpcCall call, Key key, Consistency consistency, Predicate<Value> wanted, ObjLongConsumer<Value> next) {
+    void find(
+            GrpcCall call,
+            NamespacedKey key,
+            Consistency consistency,
+            Predicate<Value> wanted,
+            ObjLongConsumer<Value> next) {
         AtomicLong lag = new AtomicLong();
         Supplier<CompletableFuture<@Nullable Value>> read = () -> {
             lag.set(lag(consistency));
             return shared.service().get(key, consistency);
         };
-        // Of a hash even the length takes its JSON.
+        // A hash must be rendered as JSON even to report its length.
         ToLongFunction<@Nullable Value> needed =
                 value -> value == null || value.type() == Value.Type.STRING && !wanted.test(value)
                         ? 0
@@ -215,22 +219,22 @@ public final class GrpcStore {
         });
     }
 
-    /** {@return for how many milliseconds a read that is made now may have missed writes} */
+    /** {@return the maximum staleness of a read made now, in milliseconds} */
     long lag(Consistency consistency) {
         return consistency == Consistency.ONE ? shared.service().lag() : 0;
     }
 
     private void put(GrpcCall call, PutRequest request) {
-        Key key = admit(call, Right.WRITE, request.getNamespace(), request.getKey());
+        NamespacedKey key = admit(call, Right.WRITE, request.getNamespace(), request.getKey());
         put(call, key, request, GrpcMessages.value(request.getValue()));
     }
 
-    /** Carries out a put; the value is that which is given, and not that of the request. */
-    void put(GrpcCall call, Key key, PutRequest request, byte[] value) {
+    /** Executes a put with the given value in place of the one in the request. */
+    void put(GrpcCall call, NamespacedKey key, PutRequest request, byte[] value) {
         Command command = new Command.Put(
                 key,
                 value,
-                Representation.kept(request.getContentType(), request.getContentEncoding()),
+                Representation.encode(request.getContentType(), request.getContentEncoding()),
                 GrpcMessages.expiry(request, shared.service().now()),
                 GrpcMessages.condition(request.getCondition()),
                 false);
@@ -239,10 +243,10 @@ public final class GrpcStore {
         execute(call, command, once, consistency, result -> answer(call, result, consistency));
     }
 
-    /** Says what became of a put. */
+    /** Sends the result of a put. */
     void answer(GrpcCall call, Result result, Consistency consistency) {
         if (result.status() == Status.HANDED_OFF) {
-            call.answer(PutResponse.newBuilder()
+            call.respond(PutResponse.newBuilder()
                     .setHandedOff(true)
                     .setReplicas((int) result.number())
                     .build());
@@ -257,7 +261,7 @@ public final class GrpcStore {
         if (result.number() != Value.NEVER) {
             answer.setExpires(GrpcMessages.timestamp(result.number()));
         }
-        call.answer(answer.build());
+        call.respond(answer.build());
     }
 
     private static @Nullable Idempotency once(String namespace, String name, MessageLite request) {
@@ -279,17 +283,17 @@ public final class GrpcStore {
     }
 
     private void execute(GrpcCall call, Transaction transaction, Consistency consistency, Consumer<Outcome> next) {
-        call.exchange().ask(() -> shared.service().execute(transaction, consistency), next);
+        call.exchange().callWithRetry(() -> shared.service().execute(transaction, consistency), next);
     }
 
     private void delete(GrpcCall call, DeleteRequest request) {
-        Key key = admit(call, Right.WRITE, request.getNamespace(), request.getKey());
+        NamespacedKey key = admit(call, Right.WRITE, request.getNamespace(), request.getKey());
         Command command = new Command.Delete(key, GrpcMessages.condition(request.getCondition()), false);
         Consistency consistency = GrpcMessages.consistency(request.getConsistency());
         Idempotency once = once(request.getNamespace(), request.getIdempotencyKey(), request);
         execute(call, command, once, consistency, result -> {
             if (result.status() == Status.HANDED_OFF) {
-                call.answer(DeleteResponse.newBuilder()
+                call.respond(DeleteResponse.newBuilder()
                         .setHandedOff(true)
                         .setReplicas((int) result.number())
                         .build());
@@ -301,7 +305,7 @@ public final class GrpcStore {
             if (!result.done()) {
                 throw GrpcMessages.failed(result.value());
             }
-            call.answer(DeleteResponse.newBuilder()
+            call.respond(DeleteResponse.newBuilder()
                     .setVersion(result.version())
                     .setReplicas(shared.service().replicas(consistency))
                     .build());
@@ -309,7 +313,7 @@ public final class GrpcStore {
     }
 
     private void add(GrpcCall call, AddRequest request) {
-        Key key = admit(call, Right.WRITE, request.getNamespace(), request.getKey());
+        NamespacedKey key = admit(call, Right.WRITE, request.getNamespace(), request.getKey());
         Consistency consistency = GrpcMessages.consistency(request.getConsistency());
         Idempotency once = once(request.getNamespace(), request.getIdempotencyKey(), request);
         execute(call, new Command.Add(key, request.getBy()), once, consistency, result -> {
@@ -317,9 +321,9 @@ public final class GrpcStore {
                 throw new HttpException(416, "OVERFLOW", "the sum does not fit into 64 bits; nothing was changed");
             }
             if (!result.done()) {
-                throw new HttpException(422, "NOT_A_NUMBER", "the value is no whole number in decimal digits");
+                throw new HttpException(422, "NOT_A_NUMBER", "the value is not a decimal integer");
             }
-            call.answer(AddResponse.newBuilder()
+            call.respond(AddResponse.newBuilder()
                     .setSum(result.number())
                     .setVersion(result.version())
                     .setReplicas(shared.service().replicas(consistency))
@@ -327,11 +331,11 @@ public final class GrpcStore {
         });
     }
 
-    // Several keys.
+    // Multi-key methods.
 
     private void batch(GrpcCall call, BatchRequest request) {
         Namespace namespace = admit(call, Right.WRITE, request.getNamespace());
-        Operations operations = new Operations(namespace);
+        BatchOperations operations = new BatchOperations(namespace);
         for (Operation operation : request.getOperationsList()) {
             add(operations, key(call, namespace, operation.getKey()), operation);
         }
@@ -340,11 +344,11 @@ public final class GrpcStore {
         Idempotency once = GrpcMessages.idempotency(namespace, request.getIdempotencyKey(), request);
         if (request.getSeparately()) {
             if (once != null || !operations.requirements().isEmpty()) {
-                throw HttpException.invalid("with 'separately' there is neither a condition nor an idempotency_key");
+                throw HttpException.invalid("'separately' cannot be combined with a condition or an idempotency_key");
             }
             call.exchange()
-                    .ask(
-                            () -> ManyKeys.executeEach(shared.service(), operations.commands(), consistency),
+                    .callWithRetry(
+                            () -> MultiKeyHandler.executeEach(shared.service(), operations.commands(), consistency),
                             results -> answer(call, operations, results, consistency));
             return;
         }
@@ -357,18 +361,18 @@ public final class GrpcStore {
         });
     }
 
-    private void answer(GrpcCall call, Operations operations, List<Result> results, Consistency consistency) {
+    private void answer(GrpcCall call, BatchOperations operations, List<Result> results, Consistency consistency) {
         BatchResponse.Builder answer =
                 BatchResponse.newBuilder().setReplicas(shared.service().replicas(consistency));
         Iterator<Result> next = results.iterator();
-        for (Operations.Operation operation : operations.operations()) {
+        for (BatchOperations.Operation operation : operations.operations()) {
             long version = operation.kind() == Kind.CHECK ? 0 : next.next().version();
             answer.addResults(OperationResult.newBuilder().setVersion(version));
         }
-        call.answer(answer.build());
+        call.respond(answer.build());
     }
 
-    private void add(Operations operations, Key key, Operation operation) {
+    private void add(BatchOperations operations, NamespacedKey key, Operation operation) {
         Condition condition = GrpcMessages.condition(operation.getCondition());
         switch (operation.getOperationCase()) {
             case PUT -> {
@@ -376,7 +380,7 @@ public final class GrpcStore {
                         ? GrpcMessages.expiry(
                                 operation.getTtl(), shared.service().now())
                         : operation.getKeepExpiry() ? Command.KEEP_EXPIRY : Value.NEVER;
-                String type = Representation.kept(operation.getContentType(), operation.getContentEncoding());
+                String type = Representation.encode(operation.getContentType(), operation.getContentEncoding());
                 byte[] value = GrpcMessages.value(operation.getPut());
                 operations.add(
                         Kind.PUT, key, condition, new Command.Put(key, value, type, expiry, Condition.NONE, false));

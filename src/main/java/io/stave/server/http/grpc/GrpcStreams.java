@@ -9,35 +9,35 @@ import io.stave.server.grpc.v1.UploadRequest;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.routes.ByteRange;
 import io.stave.server.http.routes.HashJson;
+import io.stave.server.http.routes.KeyReadHandler;
+import io.stave.server.http.routes.KeyWriteHandler;
 import io.stave.server.http.routes.Representation;
-import io.stave.server.http.routes.ValueReader;
-import io.stave.server.http.routes.ValueWriter;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Upload;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Value;
 import io.stave.server.util.Grant.Right;
-import io.stave.server.util.Shared;
+import io.stave.server.util.ServerContext;
 import io.vertx.core.Future;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Values of any length, which come and go in pieces. */
+/** The streaming {@code Upload} and {@code Download} methods, for values of any length. */
 final class GrpcStreams {
 
-    /** A message, the piece that it goes into, and the one that is being written; the collector may take twice that. */
+    /** Covers a message, the chunk being filled and the chunk being written; the garbage collector may double each. */
     private static final int MEMORY_FACTOR = 6;
 
-    private static final CompletableFuture<@Nullable Void> TAKEN = CompletableFuture.completedFuture(null);
+    private static final CompletableFuture<@Nullable Void> DONE = CompletableFuture.completedFuture(null);
 
-    private final Shared shared;
+    private final ServerContext shared;
     private final GrpcStore store;
-    private final ValueReader reader;
-    private final ValueWriter writer;
+    private final KeyReadHandler reader;
+    private final KeyWriteHandler writer;
 
-    GrpcStreams(Shared shared, GrpcStore store, ValueReader reader, ValueWriter writer) {
+    GrpcStreams(ServerContext shared, GrpcStore store, KeyReadHandler reader, KeyWriteHandler writer) {
         this.shared = shared;
         this.store = store;
         this.reader = reader;
@@ -45,9 +45,9 @@ final class GrpcStreams {
     }
 
     void download(GrpcCall call, DownloadRequest request) {
-        Key key = store.admit(call, Right.READ, request.getNamespace(), request.getKey());
+        NamespacedKey key = store.admit(call, Right.READ, request.getNamespace(), request.getKey());
         store.find(call, key, GrpcMessages.consistency(request.getConsistency()), value -> true, (found, lag) -> {
-            Value value = HashJson.shown(found);
+            Value value = HashJson.render(found);
             ByteRange range = range(request, value.length());
             var unused = call.write(DownloadResponse.newBuilder()
                     .setEntry(GrpcMessages.entry(key.bytes(), found, false))
@@ -55,8 +55,8 @@ final class GrpcStreams {
                     .build());
             if (range.length() == 0) {
                 call.end();
-            } else if (value.isLong()) {
-                reader.transfer(call.exchange(), value, range, new ValueReader.Sink() {
+            } else if (value.isChunked()) {
+                reader.transfer(call.exchange(), value, range, new KeyReadHandler.Sink() {
                     @Override
                     public Future<Void> write(byte[] piece) {
                         return call.write(data(UnsafeByteOperations.unsafeWrap(piece)));
@@ -64,11 +64,11 @@ final class GrpcStreams {
 
                     @Override
                     public void finish(byte[] piece) {
-                        call.answer(data(UnsafeByteOperations.unsafeWrap(piece)));
+                        call.respond(data(UnsafeByteOperations.unsafeWrap(piece)));
                     }
                 });
             } else {
-                call.answer(
+                call.respond(
                         data(UnsafeByteOperations.unsafeWrap(value.bytes(), (int) range.from(), (int) range.length())));
             }
         });
@@ -91,11 +91,11 @@ final class GrpcStreams {
         return new Incoming(call);
     }
 
-    /** A value on its way here. */
+    /** An upload in progress. */
     private final class Incoming implements GrpcCall.Receiver<UploadRequest> {
         private final GrpcCall call;
         private PutRequest request = PutRequest.getDefaultInstance();
-        private @Nullable Key key;
+        private @Nullable NamespacedKey key;
         private @Nullable Upload upload;
         private long length;
         private long received;
@@ -112,7 +112,7 @@ final class GrpcStreams {
                 return begin(message);
             }
             if (!message.hasData()) {
-                throw HttpException.invalid("all messages of an upload but the first have 'data'");
+                throw HttpException.invalid("every upload message after the first must have 'data'");
             }
             return add(key, message.getData());
         }
@@ -123,11 +123,11 @@ final class GrpcStreams {
                     || !request.getValue().isEmpty()
                     || !request.getIdempotencyKey().isEmpty()) {
                 throw HttpException.invalid(
-                        "the first message of an upload has 'put', without 'value' and 'idempotency_key'");
+                        "the first message of an upload must have 'put', without 'value' and 'idempotency_key'");
             }
-            Key wanted = store.admit(call, Right.WRITE, request.getNamespace(), request.getKey());
-            // What is known to fail is said before so much is sent.
-            String unusedType = Representation.kept(request.getContentType(), request.getContentEncoding());
+            NamespacedKey wanted = store.admit(call, Right.WRITE, request.getNamespace(), request.getKey());
+            // Fail early, before the client uploads a large value.
+            String unusedType = Representation.encode(request.getContentType(), request.getContentEncoding());
             long unusedExpiry = GrpcMessages.expiry(request, 0);
             Condition condition = GrpcMessages.condition(request.getCondition());
             length = message.getLength();
@@ -152,16 +152,16 @@ final class GrpcStreams {
                             });
         }
 
-        /** Takes bytes; they are not so many that two pieces become full. */
-        private CompletableFuture<@Nullable Void> add(Key place, ByteString data) {
+        /** Appends data, which is never enough to complete two chunks. */
+        private CompletableFuture<@Nullable Void> add(NamespacedKey place, ByteString data) {
             received += data.size();
             if (length > 0 && received > length || data.size() > Value.CHUNK_LENGTH) {
                 throw HttpException.invalid(
                         data.size() > Value.CHUNK_LENGTH
-                                ? "a message has at most " + Value.CHUNK_LENGTH + " bytes of 'data'"
+                                ? "a message is limited to " + Value.CHUNK_LENGTH + " bytes of 'data'"
                                 : "the value is longer than its 'length'");
             }
-            CompletableFuture<@Nullable Void> written = TAKEN;
+            CompletableFuture<@Nullable Void> written = DONE;
             int from = 0;
             while (from < data.size()) {
                 if (filled == Value.CHUNK_LENGTH) {
@@ -180,7 +180,7 @@ final class GrpcStreams {
             return written;
         }
 
-        private CompletableFuture<@Nullable Void> write(Key place, byte[] full) {
+        private CompletableFuture<@Nullable Void> write(NamespacedKey place, byte[] full) {
             Upload begun = upload;
             if (begun == null) {
                 begun = shared.service().upload(place, GrpcMessages.consistency(request.getConsistency()));
@@ -192,13 +192,13 @@ final class GrpcStreams {
 
         @Override
         public void end() {
-            Key place = key;
+            NamespacedKey place = key;
             if (place == null) {
-                throw HttpException.invalid("an upload has a first message");
+                throw HttpException.invalid("an upload requires at least one message");
             }
             if (length > 0 && received != length) {
                 throw HttpException.invalid(
-                        "only " + received + " of " + length + " bytes have come; nothing was written");
+                        "only " + received + " of " + length + " bytes were received; nothing was written");
             }
             byte[] last = Arrays.copyOf(piece, filled);
             piece = last;
@@ -210,10 +210,10 @@ final class GrpcStreams {
             Consistency consistency = GrpcMessages.consistency(request.getConsistency());
             call.exchange().then(begun.add(last), written -> {
                 long expiry = GrpcMessages.expiry(request, shared.service().now());
-                String type = Representation.kept(request.getContentType(), request.getContentEncoding());
+                String type = Representation.encode(request.getContentType(), request.getContentEncoding());
                 Condition condition = GrpcMessages.condition(request.getCondition());
                 call.exchange()
-                        .ask(
+                        .callWithRetry(
                                 () -> begun.commit(type, expiry, condition),
                                 result -> store.answer(call, result, consistency));
             });

@@ -14,7 +14,7 @@ import io.stave.server.service.ChangedKeys.ChangedKey;
 import io.stave.server.service.ChangedKeys.Query;
 import io.stave.server.service.Value;
 import io.stave.server.util.Grant.Right;
-import io.stave.server.util.Shared;
+import io.stave.server.util.ServerContext;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -28,14 +28,14 @@ final class GrpcWatch {
     /** The default receive limit of gRPC clients. */
     private static final int MAX_MESSAGE_BYTES = 4 << 20;
 
-    private final Shared shared;
+    private final ServerContext shared;
     private final GrpcStore store;
     private final GrpcCall call;
     private final Exchange exchange;
     private final ChangeFeed feed;
     private boolean values;
 
-    GrpcWatch(Shared shared, GrpcStore store, GrpcCall call, MemoryQueue memory) {
+    GrpcWatch(ServerContext shared, GrpcStore store, GrpcCall call, MemoryQueue memory) {
         this.shared = shared;
         this.store = store;
         this.call = call;
@@ -54,12 +54,12 @@ final class GrpcWatch {
     }
 
     private void ask(Query query) {
-        var unused = feed.ask(exchange, query, values, (changed, bytes) -> send(query, changed, bytes));
+        var unused = feed.poll(exchange, query, values, (changed, bytes) -> send(query, changed, bytes));
     }
 
     private void send(Query query, ChangedKeys changed, long bytes) {
         write(split(changed, query.after()).iterator(), () -> {
-            exchange.memory().give(bytes);
+            exchange.memory().free(bytes);
             if (shared.stopping().get()) {
                 // OK would tell the client that the stream is complete, and it would not reconnect.
                 throw HttpException.unavailable("the server is stopping; watch again from the last cursor");
@@ -119,7 +119,7 @@ final class GrpcWatch {
                 .setDeleted(change.deleted());
         Value value = change.value();
         if (value != null) {
-            message.setEntry(GrpcMessages.entry(new byte[0], value, !value.isLong()));
+            message.setEntry(GrpcMessages.entry(new byte[0], value, !value.isChunked()));
         }
         if (change.expiry() != Value.NEVER) {
             message.setExpires(GrpcMessages.timestamp(change.expiry()));

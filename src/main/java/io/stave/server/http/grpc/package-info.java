@@ -1,4 +1,4 @@
-/** Calls of gRPC: the key-value service, probes, and what tools ask to find out what there is. */
+/** The gRPC front end: the key-value service, health checks and server reflection. */
 @NullMarked
 package io.stave.server.http.grpc;
 

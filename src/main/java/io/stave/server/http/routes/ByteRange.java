@@ -6,24 +6,25 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a value that is sent.
+ * The requested byte range of a value.
  *
- * @param from its first byte
- * @param to behind its last byte
+ * @param from the start offset, inclusive
+ * @param to the end offset, exclusive
  */
 public record ByteRange(long from, long to) {
 
-    private static final Pattern FORM = Pattern.compile("bytes=[\\s,]*(\\d*)-(\\d*)[\\s,]*", Pattern.CASE_INSENSITIVE);
+    private static final Pattern SYNTAX =
+            Pattern.compile("bytes=[\\s,]*(\\d*)-(\\d*)[\\s,]*", Pattern.CASE_INSENSITIVE);
 
     /**
-     * Reads a {@code Range} header.
+     * Parses a {@code Range} header.
      *
-     * @return null if it asks for several parts, or in another unit: then all is sent, as if it were not there. So it
-     *     is with an empty value, for some clients ask for the beginning of whatever they get
-     * @throws HttpException if there are no such bytes
+     * @return null if the header is to be ignored: it has several ranges or another unit, or the value is empty (some
+     *     clients request the start of every value)
+     * @throws HttpException if the range is not satisfiable
      */
     static @Nullable ByteRange of(String header, long length) {
-        Matcher form = FORM.matcher(header);
+        Matcher form = SYNTAX.matcher(header);
         if (length == 0 || !form.matches()) {
             return null;
         }
@@ -45,7 +46,7 @@ public record ByteRange(long from, long to) {
         try {
             return Long.parseLong(digits);
         } catch (NumberFormatException e) {
-            return Long.MAX_VALUE; // it is greater than the length of any value
+            return Long.MAX_VALUE; // beyond the length of any value
         }
     }
 

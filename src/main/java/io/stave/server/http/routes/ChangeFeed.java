@@ -1,19 +1,19 @@
 package io.stave.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.stave.server.http.exchange.AnswerJson;
 import io.stave.server.http.exchange.EventStream;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.HttpException;
 import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.http.exchange.RequestTarget;
+import io.stave.server.http.exchange.ResponseJson;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.ChangedKeys.ChangedKey;
 import io.stave.server.service.ChangedKeys.Query;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Value;
-import io.stave.server.util.Shared;
+import io.stave.server.util.ServerContext;
 import io.vertx.core.http.HttpHeaders;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -23,54 +23,54 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Answers who waits for changes: once, or in a stream of events that ends with the connection. */
+/** Serves the change feed, by long polling or as server-sent events. */
 public final class ChangeFeed {
 
-    private static final Duration LONGEST_WAIT = Duration.ofSeconds(60);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
-    /** An event comes at least so often, so that proxies do not take the connection for dead. */
-    private static final Duration BETWEEN_EVENTS = Duration.ofSeconds(15);
+    /** The longest gap between events, so that proxies keep the connection open. */
+    private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(15);
 
     private static final CharSequence LAST_EVENT = HttpHeaders.createOptimized("last-event-id");
 
-    /** What the JSON of a change takes beside the key. */
-    private static final int CHANGE = 150;
+    /** JSON size of a change, excluding the key. */
+    private static final int CHANGE_OVERHEAD = 150;
 
-    /** A key in JSON, at the worst: each byte may be written with six. */
+    /** Worst-case JSON expansion of a key: six bytes per escaped byte. */
     private static final long JSON_FACTOR = 6;
 
-    private final Shared shared;
+    private final ServerContext shared;
     private final MemoryQueue memory;
     private final ChangedValues changedValues;
 
-    public ChangeFeed(Shared shared, MemoryQueue memory) {
+    public ChangeFeed(ServerContext shared, MemoryQueue memory) {
         this.shared = shared;
         this.memory = memory;
         this.changedValues = new ChangedValues(shared, memory);
     }
 
-    /** Answers with the changes behind a cursor, as soon as there are any. */
-    public void answer(Exchange exchange, Namespace namespace) {
+    /** Responds with the changes after a cursor as soon as there are any. */
+    public void handle(Exchange exchange, Namespace namespace) {
         RequestTarget target = exchange.target();
         byte[] prefix = target.bytes("prefix");
         boolean events = EventStream.isRequested(exchange);
         String resumed = events ? exchange.header(LAST_EVENT) : null;
-        boolean values = ManyKeys.isTrue(target, "values", false);
+        boolean values = MultiKeyHandler.isTrue(target, "values", false);
         Query query = new Query(
                 namespace,
                 prefix == null ? new byte[0] : prefix,
                 resumed == null ? target.text("after") : resumed,
-                ManyKeys.limit(target),
+                MultiKeyHandler.limit(target),
                 events ? 0 : wait(target.text("wait")).toMillis());
         if (!events) {
-            CompletableFuture<ChangedKeys> asked = ask(exchange, query, values, (changed, bytes) -> {
-                exchange.response().putHeader(ValueReader.LAG, Long.toString(changed.lagMillis()));
+            CompletableFuture<ChangedKeys> asked = poll(exchange, query, values, (changed, bytes) -> {
+                exchange.response().putHeader(KeyReadHandler.LAG, Long.toString(changed.lagMillis()));
                 exchange.json(200, json -> write(json, changed));
             });
-            exchange.atEnd(() -> asked.cancel(false)); // a client who has gone waits for nothing
+            exchange.atEnd(() -> asked.cancel(false)); // stop waiting if the client disconnects
             return;
         }
-        var unused = ask(exchange, query, values, (first, bytes) -> {
+        var unused = poll(exchange, query, values, (first, bytes) -> {
             EventStream.begin(exchange);
             send(exchange, query, values, first, bytes);
         });
@@ -80,17 +80,17 @@ public final class ChangeFeed {
         if (text == null) {
             return Duration.ZERO;
         }
-        long millis = ValueWriter.duration("wait", text).toMillis();
-        return Duration.ofMillis(Math.min(millis, LONGEST_WAIT.toMillis()));
+        long millis = KeyWriteHandler.duration("wait", text).toMillis();
+        return Duration.ofMillis(Math.min(millis, MAX_WAIT.toMillis()));
     }
 
     /**
-     * Asks the service, and goes on with the answer if the client is still there; a failure is the answer.
+     * Queries the service and continues if the client is still connected. A failure becomes the response.
      *
-     * @param values whether those of the changed keys are wanted too: they are read when there is nothing to wait for
-     * @param next gets what has changed, and how many bytes of the request's memory it holds until it was sent
+     * @param values whether to include values; they are read only after the wait is over
+     * @param next receives the changes and the bytes of request memory reserved until they are sent
      */
-    public CompletableFuture<ChangedKeys> ask(
+    public CompletableFuture<ChangedKeys> poll(
             Exchange exchange, Query query, boolean values, ObjLongConsumer<ChangedKeys> next) {
         String after = query.after();
         boolean reads = values && after != null;
@@ -105,66 +105,67 @@ public final class ChangeFeed {
                 exchange.fail(explain(failure));
                 return;
             }
-            exchange.requirePermission(); // it may have waited for long
+            exchange.requirePermission(); // the wait may have been long
             ChangedKeys changed = answer.join();
-            if (reads) { // also if the time is over: there may be what was not forced yet
+            if (reads) { // even after a timeout: there may be writes that are not yet synced
                 changedValues.read(exchange, query, next);
                 return;
             }
             long bytes = bytes(changed);
-            if (exchange.memory().take(bytes)) {
+            if (exchange.memory().tryReserve(bytes)) {
                 next.accept(changed, bytes);
-            } else { // Many are woken together. Who waits for memory holds none, and asks again.
+            } else { // Many watchers wake at once. Drop the result while waiting for memory, then query again.
                 memory.await(exchange, bytes, () -> {
-                    exchange.memory().give(bytes);
-                    var unused = ask(exchange, query, values, next);
+                    exchange.memory().free(bytes);
+                    var unused = poll(exchange, query, values, next);
                 });
             }
         });
         return answer;
     }
 
-    /** {@return what to tell a client whose question was not answered} */
+    /** {@return the error to report to the client for a failed query} */
     static Throwable explain(Throwable failure) {
         Throwable cause = ServiceException.cause(failure);
         return cause instanceof IllegalArgumentException
-                ? HttpException.invalid("'after' is the cursor of an earlier answer: " + cause.getMessage())
+                ? HttpException.invalid("'after' must be the cursor of an earlier response: " + cause.getMessage())
                 : cause;
     }
 
-    /** {@return the memory that an answer takes until it is sent} */
+    /** {@return the memory that a response needs until it is sent} */
     static long bytes(ChangedKeys changed) {
         long bytes = 0;
         for (ChangedKey change : changed.changes()) {
             Value value = change.value();
-            bytes += CHANGE + JSON_FACTOR * change.key().length;
+            bytes += CHANGE_OVERHEAD + JSON_FACTOR * change.key().length;
             bytes += value == null ? 0 : ValueJson.MEMORY_FACTOR * value.bytes().length;
         }
         return bytes;
     }
 
-    /** Returns what to ask for behind an answer, where the client goes on listening. */
+    /** Returns the follow-up query for a streaming client. */
     public static Query next(Query query, ChangedKeys changed) {
-        return new Query(query.namespace(), query.prefix(), changed.cursor(), query.limit(), BETWEEN_EVENTS.toMillis());
+        return new Query(
+                query.namespace(), query.prefix(), changed.cursor(), query.limit(), HEARTBEAT_INTERVAL.toMillis());
     }
 
-    /** Sends an event, and when the client has read it, waits for the next. */
+    /** Sends an event and, once it is written, waits for the next. */
     private void send(Exchange exchange, Query query, boolean values, ChangedKeys changed, long bytes) {
-        String json = new String(AnswerJson.write(fields -> write(fields, changed)), StandardCharsets.UTF_8);
-        String event = "id: " + changed.cursor() + "\ndata: " + json + "\n"; // the JSON ends with a line end
+        String json = new String(ResponseJson.write(fields -> write(fields, changed)), StandardCharsets.UTF_8);
+        String event = "id: " + changed.cursor() + "\ndata: " + json + "\n"; // the JSON ends with a newline
         exchange.response().write(event).onComplete(sent -> {
             if (sent.failed() || exchange.isGone()) {
                 exchange.end();
                 return;
             }
-            exchange.memory().give(bytes);
+            exchange.memory().free(bytes);
             if (shared.stopping().get()) {
                 exchange.finish(new byte[0]);
                 return;
             }
             Query next = next(query, changed);
             exchange.attempt(() -> {
-                var unused = ask(exchange, next, values, (more, held) -> send(exchange, next, values, more, held));
+                var unused = poll(exchange, next, values, (more, held) -> send(exchange, next, values, more, held));
             });
         });
     }
@@ -173,7 +174,7 @@ public final class ChangeFeed {
         json.writeArrayFieldStart("changes");
         for (ChangedKey change : changed.changes()) {
             json.writeStartObject();
-            AnswerJson.writeKey(json, change.key());
+            ResponseJson.writeKey(json, change.key());
             json.writeNumberField("version", change.version());
             json.writeBooleanField("deleted", change.deleted());
             Value value = change.value();

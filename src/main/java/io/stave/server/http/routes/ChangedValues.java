@@ -5,40 +5,42 @@ import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.ChangedKeys.Query;
 import io.stave.server.service.Value;
-import io.stave.server.util.Shared;
+import io.stave.server.util.ServerContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
 
-/** Reads changes with their values when there is memory: 1 MiB of them for an answer, or less where it is short. */
+/** Reads changes together with their values: up to 1 MiB per response, or less when memory is scarce. */
 final class ChangedValues {
 
-    private static final int ANSWER = Value.CHUNK_LENGTH;
+    private static final int RESPONSE_BYTES = Value.CHUNK_LENGTH;
 
-    /** As they are sent, and as some are read. */
-    private static final long MEMORY = ANSWER * (ValueJson.MEMORY_FACTOR + 8);
+    /** Covers the encoded response plus the values being read. */
+    private static final long RESPONSE_MEMORY = RESPONSE_BYTES * (ValueJson.MEMORY_FACTOR + 8);
 
-    private static final int SHORT_ANSWER = ANSWER / 16;
-    private static final long LITTLE_MEMORY = 5L * ANSWER / 2;
+    private static final int SMALL_RESPONSE_BYTES = RESPONSE_BYTES / 16;
+    private static final long SMALL_RESPONSE_MEMORY = 5L * RESPONSE_BYTES / 2;
 
-    private final Shared shared;
+    private final ServerContext shared;
     private final MemoryQueue memory;
 
-    ChangedValues(Shared shared, MemoryQueue memory) {
+    ChangedValues(ServerContext shared, MemoryQueue memory) {
         this.shared = shared;
         this.memory = memory;
     }
 
     /**
-     * Reads what has changed already.
+     * Reads the available changes without waiting.
      *
-     * @param next gets it, and how many bytes of the request's memory it holds
+     * @param next receives the changes and the bytes of request memory that they hold
      */
     void read(Exchange exchange, Query query, ObjLongConsumer<ChangedKeys> next) {
-        if (exchange.memory().take(MEMORY)) {
-            read(exchange, query.withValues(ANSWER), MEMORY, next);
+        if (exchange.memory().tryReserve(RESPONSE_MEMORY)) {
+            read(exchange, query.withValues(RESPONSE_BYTES), RESPONSE_MEMORY, next);
         } else {
             memory.await(
-                    exchange, LITTLE_MEMORY, () -> read(exchange, query.withValues(SHORT_ANSWER), LITTLE_MEMORY, next));
+                    exchange,
+                    SMALL_RESPONSE_MEMORY,
+                    () -> read(exchange, query.withValues(SMALL_RESPONSE_BYTES), SMALL_RESPONSE_MEMORY, next));
         }
     }
 
@@ -47,12 +49,12 @@ final class ChangedValues {
                 .changes(query)
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(ChangeFeed.explain(failure)));
         exchange.then(answer, changed -> {
-            // Of what it has: it might not get back what it gave, for others who were woken take all that they can.
+            // Adjust the existing reservation: released memory might go to other woken watchers and not come back.
             long held = ChangeFeed.bytes(changed);
             if (held <= taken) {
-                exchange.memory().give(taken - held);
-            } else if (!exchange.memory().take(held - taken)) {
-                throw MemoryQueue.tooLittle();
+                exchange.memory().free(taken - held);
+            } else if (!exchange.memory().tryReserve(held - taken)) {
+                throw MemoryQueue.outOfMemory();
             }
             next.accept(changed, held);
         });

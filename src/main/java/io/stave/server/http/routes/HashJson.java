@@ -1,8 +1,8 @@
 package io.stave.server.http.routes;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.stave.server.http.exchange.AnswerJson;
 import io.stave.server.http.exchange.HttpException;
+import io.stave.server.http.exchange.ResponseJson;
 import io.stave.server.service.Hash;
 import io.stave.server.service.Value;
 import io.stave.server.service.Value.Type;
@@ -13,39 +13,38 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hashes, as clients of HTTP and gRPC see them: {@code {"type": "hash", "fields": {"name": "lamp"}}}. Fields whose name
- * or value is no text are under {@code fields64} instead, both in base64.
+ * The JSON encoding of hashes for HTTP and gRPC clients: {@code {"type": "hash", "fields": {"name": "lamp"}}}. Fields
+ * with a binary name or value go under {@code fields64} instead, with both in base64.
  */
 public final class HashJson {
 
-    /** What they are called. */
+    /** The type name in the API. */
     public static final String TYPE = "hash";
 
-    /** What HTTP calls that JSON. */
     private static final String CONTENT_TYPE = "application/vnd.stave.hash+json";
 
-    /** So much memory the JSON takes for each byte, as it grows: there are short fields, and texts full of quotes. */
+    /** Heap cost per byte while the JSON is built, allowing for short fields and heavily escaped text. */
     private static final long MEMORY_FACTOR = 8;
 
     private static final Base64.Encoder BASE64 = Base64.getUrlEncoder().withoutPadding();
 
     private HashJson() {}
 
-    /** {@return a value as its bytes are sent: itself, or the JSON of a hash} */
-    public static Value shown(Value value) {
-        if (value.type() != Type.HASH || value.isLong()) {
+    /** {@return the value as sent to clients: a hash as JSON, anything else unchanged} */
+    public static Value render(Value value) {
+        if (value.type() != Type.HASH || value.isChunked()) {
             return value;
         }
-        byte[] json = AnswerJson.write(fields -> write(fields, Hash.of(value)));
+        byte[] json = ResponseJson.write(fields -> write(fields, Hash.of(value)));
         return Value.of(json, CONTENT_TYPE, value.written(), value.expiry(), value.version());
     }
 
-    /** {@return how much memory it takes to send a value, if a string takes so many times its length} */
+    /** {@return the memory needed to send a value, given the cost per byte of a string} */
     public static long memory(Value value, long factor) {
         return value.bytes().length * (value.type() == Type.HASH ? Math.max(factor, MEMORY_FACTOR) : factor);
     }
 
-    /** Writes the fields of a hash into an object that has begun. */
+    /** Writes the fields of a hash into an open JSON object. */
     static void write(JsonGenerator json, Hash hash) throws IOException {
         json.writeStringField("type", TYPE);
         json.writeObjectFieldStart("fields");
@@ -72,7 +71,7 @@ public final class HashJson {
         json.writeEndObject();
     }
 
-    /** {@return bytes as text; null if they are none, or have characters that no text has} */
+    /** {@return the bytes as text, or null if they are not UTF-8 or contain control characters} */
     private static @Nullable String text(byte[] bytes) {
         for (byte character : bytes) {
             if (character >= 0 && character < ' ' && character != '\n' && character != '\r' && character != '\t') {
@@ -84,23 +83,23 @@ public final class HashJson {
     }
 
     /**
-     * Whether a value that is put is a hash.
+     * Whether a put's {@code type} denotes a hash.
      *
-     * @param type what the client says; null if nothing
+     * @param type null if not specified
      */
-    static boolean isNamed(@Nullable String type) {
+    static boolean isHashType(@Nullable String type) {
         if (type != null && !type.equals(TYPE) && !type.equals("string")) {
-            throw HttpException.invalid("'type' is string or hash");
+            throw HttpException.invalid("'type' must be string or hash");
         }
         return TYPE.equals(type);
     }
 
-    /** Reads a hash as {@code stave import} sends it, in the form of {@link Hash}. */
+    /** Parses a hash in the encoding of {@link Hash}, as sent by {@code stave import}. */
     static Hash parse(byte[] bytes) {
         try {
             return Hash.parse(bytes);
         } catch (IllegalArgumentException e) {
-            throw HttpException.invalid("the value is no hash: " + e.getMessage());
+            throw HttpException.invalid("the value is not a valid hash: " + e.getMessage());
         }
     }
 }

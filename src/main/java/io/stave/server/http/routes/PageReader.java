@@ -2,41 +2,41 @@ package io.stave.server.http.routes;
 
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.MemoryQueue;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
+import io.stave.server.service.NamespacedKey;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.function.ObjLongConsumer;
 import java.util.function.ToLongFunction;
 
 /**
- * Reads the pages of a list when there is memory for whatever they may have, and holds as much of it as they take.
- * Where there is too little for a long page, a short one is read.
+ * Reads the pages of a key listing within the memory budget. It reserves for the worst case, then releases what the
+ * page does not need. When memory is scarce it reads a small page instead.
  */
 public final class PageReader {
 
-    /** So many keys, or else one with its value, need no more than {@link #FEW_MEMORY}. */
-    private static final int FEW = 16;
+    /** This many keys, or one key with its value, fit into {@link #SMALL_PAGE_MEMORY}. */
+    private static final int SMALL_PAGE_KEYS = 16;
 
-    private static final long FEW_MEMORY = 5L << 19;
+    private static final long SMALL_PAGE_MEMORY = 5L << 19;
 
-    /** The most that the keys of a page take as they are read: it ends after 3 MiB and one more key. */
+    /** Upper bound for reading a page of keys, which ends after 3 MiB plus one key. */
     private static final long KEYS_MEMORY = 4L << 20;
 
-    /** Likewise with values, as read and as sent. */
+    /** Upper bound for reading and sending a page with values. */
     private static final long VALUES_MEMORY = 10L << 20;
 
-    /** What a key takes however short it is. */
+    /** Fixed memory cost per key. */
     private static final int OVERHEAD = 200;
 
     private final MemoryQueue memory;
     private final ToLongFunction<Item> sent;
 
     /**
-     * Creates it.
+     * Creates the reader.
      *
-     * @param sent how many bytes a key takes with its value until it is sent
+     * @param sent the memory that an item needs until it is sent
      */
     public PageReader(MemoryQueue memory, ToLongFunction<Item> sent) {
         this.memory = memory;
@@ -46,9 +46,9 @@ public final class PageReader {
     /**
      * Reads a page.
      *
-     * @param limit how many keys are wanted
-     * @param list reads up to so many
-     * @param next goes on with the page, and how many bytes it holds of the request's memory
+     * @param limit the number of keys requested
+     * @param list reads up to the given number of keys
+     * @param next receives the page and the bytes of request memory that it holds
      */
     public void read(
             Exchange exchange,
@@ -56,17 +56,18 @@ public final class PageReader {
             boolean values,
             IntFunction<CompletableFuture<Page>> list,
             ObjLongConsumer<Page> next) {
-        long most = values ? VALUES_MEMORY : Math.min(KEYS_MEMORY, limit * (long) (OVERHEAD + Key.MAX_LENGTH));
-        boolean hasSpace = exchange.memory().take(most);
-        exchange.memory().give(hasSpace ? most : 0);
-        long taken = hasSpace ? most : Math.min(most, FEW_MEMORY);
-        int count = hasSpace ? limit : Math.min(limit, values ? 1 : FEW);
+        long most =
+                values ? VALUES_MEMORY : Math.min(KEYS_MEMORY, limit * (long) (OVERHEAD + NamespacedKey.MAX_LENGTH));
+        boolean hasSpace = exchange.memory().tryReserve(most);
+        exchange.memory().free(hasSpace ? most : 0);
+        long taken = hasSpace ? most : Math.min(most, SMALL_PAGE_MEMORY);
+        int count = hasSpace ? limit : Math.min(limit, values ? 1 : SMALL_PAGE_KEYS);
         memory.await(exchange, taken, () -> {
-            exchange.requirePermission(); // a list may take hours
+            exchange.requirePermission(); // a listing may take hours
             exchange.then(list.apply(count), page -> {
                 long held =
                         Math.min(taken, page.items().stream().mapToLong(sent).sum());
-                exchange.memory().give(taken - held); // a client that reads no further holds no more than it has to
+                exchange.memory().free(taken - held); // a stalled client holds only what its page needs
                 next.accept(page, held);
             });
         });

@@ -8,8 +8,8 @@ import io.vertx.core.http.HttpHeaders;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code If-Match}, {@code If-None-Match} and {@code If-Range}. An entity tag is a version in quotes. Where clients may
- * choose between JSON and bytes, that of the bytes says so behind the version: a cache must not take one for the other.
+ * Evaluates {@code If-Match}, {@code If-None-Match} and {@code If-Range}. An ETag is the quoted version. Where a path
+ * serves both JSON and raw bytes, the ETag of the bytes has a suffix, so that caches do not confuse the two.
  */
 public final class Preconditions {
 
@@ -26,16 +26,16 @@ public final class Preconditions {
         return "\"" + version + "\"";
     }
 
-    /** {@return the tag of what is sent of a value} */
-    static String tag(long version, Shape shape) {
+    /** {@return the ETag of a value in the given format} */
+    static String tag(long version, ResponseFormat shape) {
         return "\"" + text(version, shape) + "\"";
     }
 
-    private static String text(long version, Shape shape) {
-        return shape == Shape.CHOSEN_BYTES ? version + BYTES : Long.toString(version);
+    private static String text(long version, ResponseFormat shape) {
+        return shape == ResponseFormat.CHOSEN_BYTES ? version + BYTES : Long.toString(version);
     }
 
-    /** What a write depends on. */
+    /** Converts the request's headers to a write condition. */
     static Condition ofWrite(Exchange exchange) {
         String match = exchange.header(IF_MATCH);
         String noneMatch = exchange.header(IF_NONE_MATCH);
@@ -47,12 +47,12 @@ public final class Preconditions {
         }
         if (match == null || noneMatch != null || match.indexOf(',') >= 0) {
             throw HttpException.invalid(
-                    "a write takes one condition: 'If-Match' with one version or *, or 'If-None-Match: *'");
+                    "a write accepts one condition: 'If-Match' with one version or *, or 'If-None-Match: *'");
         }
         return match.equals(ANY) ? Condition.PRESENT : Condition.version(version(match));
     }
 
-    /** A version that no key has, if the tag is not one of ours: it cannot match. */
+    /** Parses an ETag. A foreign one yields a version that matches no key. */
     private static long version(String tag) {
         try {
             String text = bare(tag);
@@ -74,45 +74,46 @@ public final class Preconditions {
                 : text;
     }
 
-    /** Whether a read may have an answer: if not, it is 412. */
+    /** Whether a read passes {@code If-Match}. If not, the response is 412. */
     static boolean mayRead(Exchange exchange, Value value) {
         String match = exchange.header(IF_MATCH);
-        return match == null || names(match, value);
+        return match == null || containsTag(match, value);
     }
 
-    /** Whether the condition of a write holds, as far as is known before it. */
+    /** Checks a write's condition in advance, against the current value. */
     static boolean mayWrite(Exchange exchange, @Nullable Value found) {
         String match = exchange.header(IF_MATCH);
-        return found == null ? match == null : match != null && names(match, found);
+        return found == null ? match == null : match != null && containsTag(match, found);
     }
 
-    /** The conditions as they were sent. */
+    /** The raw conditional headers. */
     static String text(Exchange exchange) {
         return exchange.header(IF_MATCH) + "\n" + exchange.header(IF_NONE_MATCH);
     }
 
-    /** Whether the client has already what it would be sent. */
-    static boolean isKnown(Exchange exchange, Value value, Shape shape) {
+    /** Whether the client's cached copy is current. */
+    static boolean isNotModified(Exchange exchange, Value value, ResponseFormat shape) {
         String noneMatch = exchange.header(IF_NONE_MATCH);
-        return noneMatch != null && names(noneMatch, text(value.version(), shape));
+        return noneMatch != null && containsTag(noneMatch, text(value.version(), shape));
     }
 
     /**
-     * Whether the client wants the part that it names. If it has other parts, they must be of the same bytes: a weak
-     * tag, which proxies make when they pack an answer, does not promise that.
+     * Whether {@code If-Range} allows a partial response. Ranges must come from identical bytes, which a weak ETag, as
+     * made by compressing proxies, does not guarantee.
      */
-    static boolean wantsPart(Exchange exchange, Value value, Shape shape) {
+    static boolean rangeApplies(Exchange exchange, Value value, ResponseFormat shape) {
         String onlyOf = exchange.header(IF_RANGE);
         return onlyOf == null || !onlyOf.startsWith(WEAK) && bare(onlyOf).equals(text(value.version(), shape));
     }
 
-    /** Whether a list of tags has one of a value. */
-    private static boolean names(String tags, Value value) {
-        return names(tags, text(value.version(), Shape.JSON)) || names(tags, text(value.version(), Shape.CHOSEN_BYTES));
+    /** Whether the list contains an ETag of the value, in any format. */
+    private static boolean containsTag(String tags, Value value) {
+        return containsTag(tags, text(value.version(), ResponseFormat.JSON))
+                || containsTag(tags, text(value.version(), ResponseFormat.CHOSEN_BYTES));
     }
 
-    /** Whether a list has a tag with this text, weak or not. */
-    static boolean names(String tags, String wanted) {
+    /** Whether the list contains this ETag, weak or strong. */
+    static boolean containsTag(String tags, String wanted) {
         if (tags.equals(ANY)) {
             return true;
         }
@@ -124,15 +125,15 @@ public final class Preconditions {
         return false;
     }
 
-    /** A write whose condition did not hold. */
+    /** The error response for a failed precondition. */
     static HttpException failed(byte[] key, @Nullable Value found) {
         HttpException refusal = new HttpException(
                         412,
                         "PRECONDITION_FAILED",
                         found == null
-                                ? "the condition does not hold; read the key to see what there is"
+                                ? "the condition does not hold; read the key to get its current state"
                                 : "the condition does not hold: the key has version " + found.version()
-                                        + ", which is the ETag of this answer")
+                                        + ", which is the ETag of this response")
                 .about(key);
         return found == null ? refusal : refusal.with("ETag", tag(found.version()));
     }

@@ -6,11 +6,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the bytes of a value are: text or an image, and whether they are packed. The store keeps one text about a value,
- * its content type, and has the encoding there as a parameter: {@code text/css;stave-content-encoding=gzip}.
+ * The content type and content encoding of a value. The store keeps only a content type, so the encoding is stored as a
+ * parameter of it: {@code text/css;stave-content-encoding=gzip}.
  *
- * @param type for example {@code image/png}; null if nobody said
- * @param encoding what has to be undone to get that, for example {@code gzip}; null if nothing
+ * @param type for example {@code image/png}; null if unspecified
+ * @param encoding for example {@code gzip}; null if none
  */
 public record Representation(
         @Nullable String type, @Nullable String encoding) {
@@ -19,7 +19,7 @@ public record Representation(
     private static final Pattern ENCODING = Pattern.compile("[\\w!#$%&'*+.^`|~-]+(\\s*,\\s*[\\w!#$%&'*+.^`|~-]+)*");
     private static final String NO_ENCODING = "identity";
 
-    /** {@return what the store has kept of a value} */
+    /** {@return the representation stored with a value} */
     public static Representation of(Value value) {
         String kept = value.contentType();
         int end = kept == null ? -1 : kept.lastIndexOf(PARAMETER);
@@ -30,23 +30,23 @@ public record Representation(
     }
 
     /**
-     * {@return what the store is to keep}
+     * {@return the content type to store}
      *
-     * @param type null or empty if nobody says
-     * @param encoding likewise
-     * @throws HttpException if it cannot be kept
+     * @param type null or empty if unspecified
+     * @param encoding null or empty if unspecified
+     * @throws HttpException if either is invalid or too long
      */
-    public static @Nullable String kept(@Nullable String type, @Nullable String encoding) {
+    public static @Nullable String encode(@Nullable String type, @Nullable String encoding) {
         String known = type == null ? "" : type;
         if (encoding != null && !encoding.isEmpty() && !encoding.equalsIgnoreCase(NO_ENCODING)) {
             if (!ENCODING.matcher(encoding).matches()) {
-                throw HttpException.invalid("a Content-Encoding is a word such as gzip, or several with commas");
+                throw HttpException.invalid("Content-Encoding must be a token such as gzip, or a comma-separated list");
             }
             known += PARAMETER + encoding;
         }
         if (!Value.isContentType(known)) {
-            throw HttpException.invalid("a content type has at most 255 characters, all of them ASCII, less "
-                    + PARAMETER.length() + " and those of the encoding if there is one");
+            throw HttpException.invalid("a content type is limited to 255 ASCII characters, including any encoding and "
+                    + PARAMETER.length() + " characters to store it");
         }
         return known.isEmpty() ? null : known;
     }

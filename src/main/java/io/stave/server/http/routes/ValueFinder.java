@@ -3,7 +3,7 @@ package io.stave.server.http.routes;
 import io.stave.server.http.exchange.Exchange;
 import io.stave.server.http.exchange.MemoryQueue;
 import io.stave.server.service.Value;
-import io.stave.server.util.Memory;
+import io.stave.server.util.MemoryBudget;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -11,9 +11,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads values that are to be sent, if there is memory for them. How long one is shows only when it was read; but
- * whoever asks for long ones as a rule goes on to do so. His next one is read when there is memory for as much again,
- * for reading it in vain takes memory too, and the time of all others.
+ * Reads values for responses within the memory budget. A value's size is known only after the read, but a client that
+ * reads large values tends to continue. So as much as its previous value needed is reserved first, because a discarded
+ * read wastes memory and delays other clients.
  */
 public final class ValueFinder {
 
@@ -24,11 +24,11 @@ public final class ValueFinder {
     }
 
     /**
-     * Finds a value.
+     * Reads a value.
      *
-     * @param read asks the service for it
-     * @param needed how much memory its answer takes
-     * @param next gets the value when this memory is taken
+     * @param read calls the service
+     * @param needed the memory that the response needs
+     * @param next receives the value once that memory is reserved
      */
     public void find(
             Exchange exchange,
@@ -36,10 +36,10 @@ public final class ValueFinder {
             ToLongFunction<@Nullable Value> needed,
             Consumer<@Nullable Value> next) {
         long expected = exchange.client().expected();
-        if (expected <= Memory.SMALL) {
+        if (expected <= MemoryBudget.SMALL) {
             read(exchange, read, needed, next, 0);
         } else {
-            exchange.client().expect(0); // if it has to wait for too long, the next one need not
+            exchange.client().expect(0); // if this request times out, the next one need not wait
             memory.await(exchange, expected, () -> read(exchange, read, needed, next, expected));
         }
     }
@@ -53,12 +53,12 @@ public final class ValueFinder {
         exchange.then(read.get(), value -> {
             long bytes = needed.applyAsLong(value);
             exchange.client().expect(bytes);
-            if (bytes > taken && !exchange.memory().take(bytes - taken)) {
-                // Without the value, which is read again when there is memory for it.
+            if (bytes > taken && !exchange.memory().tryReserve(bytes - taken)) {
+                // Drop the value, and read it again when memory is available.
                 memory.await(exchange, bytes - taken, () -> read(exchange, read, needed, next, bytes));
                 return;
             }
-            exchange.memory().give(Math.max(0, taken - bytes));
+            exchange.memory().free(Math.max(0, taken - bytes));
             next.accept(value);
         });
     }

@@ -7,17 +7,17 @@ import io.stave.server.service.Value.Type;
 import java.io.IOException;
 import java.time.Instant;
 
-/** Values in the JSON of an answer. One that is too long for it has its {@code length} there instead. */
+/** Writes values into JSON responses. A value too large for JSON is represented by its {@code length}. */
 final class ValueJson {
 
-    /** As JSON a value takes a third more, and is copied as it grows. */
+    /** Base64 adds a third, and the buffer is copied as it grows. */
     static final long MEMORY_FACTOR = 8;
 
     private ValueJson() {}
 
-    /** Writes a value, and what it is, into an object that has begun. */
+    /** Writes a value and its content type into an open JSON object. */
     static void write(JsonGenerator json, Value value) throws IOException {
-        if (value.isLong()) {
+        if (value.isChunked()) {
             json.writeNumberField("length", value.length());
         } else if (value.type() == Type.HASH) {
             HashJson.write(json, Hash.of(value));
@@ -35,7 +35,7 @@ final class ValueJson {
         }
     }
 
-    /** Writes when a key expires, if it does. */
+    /** Writes the expiry time, if any. */
     static void writeExpiry(JsonGenerator json, long expiry) throws IOException {
         if (expiry != Value.NEVER) {
             json.writeStringField("expires", Instant.ofEpochMilli(expiry).toString());

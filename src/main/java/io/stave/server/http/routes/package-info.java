@@ -1,4 +1,4 @@
-/** What is behind the routes: values, many keys at a time, and how the server is. HTTP and gRPC share it. */
+/** Route handlers for single keys, listings, batches, changes and server status, shared by HTTP and gRPC. */
 @NullMarked
 package io.stave.server.http.routes;
 

@@ -1,9 +1,9 @@
 package io.stave.server.redis.channels;
 
-import io.stave.server.redis.resp.Output;
-import io.stave.server.service.Message;
-import io.stave.server.util.Memory.Block;
-import io.stave.server.util.Memory.Share;
+import io.stave.server.redis.resp.RespOutput;
+import io.stave.server.service.PubSubMessage;
+import io.stave.server.util.MemoryBudget.Block;
+import io.stave.server.util.MemoryBudget.Share;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +23,7 @@ final class Push {
 
     private static final byte[] LINE_END = {'\r', '\n'};
 
-    final Kind kind;
+    final SubscriptionKind kind;
 
     /** The channel or pattern that was subscribed to. */
     final ByteBuffer name;
@@ -36,13 +36,13 @@ final class Push {
     private final Block textMemory;
 
     @SuppressWarnings("ByteBufferBackingArray") // Names wrap whole arrays.
-    Push(Kind kind, ByteBuffer name, Message message, Block textMemory) {
+    Push(SubscriptionKind kind, ByteBuffer name, PubSubMessage message, Block textMemory) {
         this.kind = kind;
         this.name = name;
         this.text = message.text();
         this.textMemory = textMemory;
         byte[] type = ascii(kind.message);
-        List<byte[]> words = kind == Kind.PATTERN
+        List<byte[]> words = kind == SubscriptionKind.PATTERN
                 ? List.of(type, name.array(), message.channel())
                 : List.of(type, message.channel());
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -68,22 +68,22 @@ final class Push {
 
     /** {@return whether the connection may hold this message} If so, {@link #release} must follow. */
     boolean retain(Share share) {
-        if (share.take(QUEUE_ENTRY)) {
-            if (share.take(headerMemory)) {
-                if (share.take(textMemory)) {
+        if (share.tryReserve(QUEUE_ENTRY)) {
+            if (share.tryReserve(headerMemory)) {
+                if (share.tryReserve(textMemory)) {
                     return true;
                 }
-                share.give(headerMemory);
+                share.release(headerMemory);
             }
-            share.give(QUEUE_ENTRY);
+            share.release(QUEUE_ENTRY);
         }
         return false;
     }
 
     void release(Share share) {
-        share.give(textMemory);
-        share.give(headerMemory);
-        share.give(QUEUE_ENTRY);
+        share.release(textMemory);
+        share.release(headerMemory);
+        share.release(QUEUE_ENTRY);
     }
 
     /** {@return its encoded length, without the type character} */
@@ -92,7 +92,7 @@ final class Push {
     }
 
     /** Writes a range of the encoded message, preceded by the type character if the range is the first. */
-    void write(Output out, int from, int to) {
+    void write(RespOutput out, int from, int to) {
         if (from == 0) {
             out.beginPush();
         }
@@ -102,7 +102,7 @@ final class Push {
         writeOverlap(out, LINE_END, from - textEnd, to - textEnd);
     }
 
-    private static void writeOverlap(Output out, byte[] part, int from, int to) {
+    private static void writeOverlap(RespOutput out, byte[] part, int from, int to) {
         int start = Math.max(0, from);
         int end = Math.min(part.length, to);
         if (start < end) {

@@ -1,9 +1,9 @@
 package io.stave.server.redis.channels;
 
-import io.stave.server.redis.resp.Output;
+import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.runtime.HeapBudget;
-import io.stave.server.service.Message;
-import io.stave.server.util.Memory.Share;
+import io.stave.server.service.PubSubMessage;
+import io.stave.server.util.MemoryBudget.Share;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
@@ -14,45 +14,45 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client has subscribed to, and the messages that it has yet to get. Any thread adds messages; everything else
- * is for the event loop of the client. Nobody waits for a client: one that leaves too much unread is disconnected.
+ * A client's subscriptions and its queue of undelivered messages. Any thread may add messages; everything else runs on
+ * the client's event loop. Publishers never block: a client that falls too far behind is disconnected.
  */
 public final class Subscriber implements AutoCloseable {
 
-    /** How many bytes of messages may wait for a client. */
-    public static final long MOST_UNREAD = HeapBudget.UNREAD_MESSAGES.bytes();
+    /** The maximum size of a client's undelivered messages. */
+    public static final long MAX_BACKLOG_BYTES = HeapBudget.UNREAD_MESSAGES.bytes();
 
     /** The approximate size of a subscription, without its name. */
     private static final int OVERHEAD = 100;
 
-    /** What the automaton of a pattern takes, about, for each 64 characters that are begun. */
-    private static final int PATTERN = 4 << 10;
+    /** The approximate size of a pattern's automaton, per 64 characters or part thereof. */
+    private static final int PATTERN_BYTES = 4 << 10;
 
     /** A queue that has held more messages is replaced once it is empty, because it never shrinks. */
-    private static final int LONG_QUEUE = 64;
+    private static final int SHRINK_THRESHOLD = 64;
 
-    /** The connection of the client. Any thread calls it. */
-    public interface Line {
+    /** The client's connection. Called from any thread. */
+    public interface Sink {
 
-        /** Whether the client may hear a message. */
-        boolean mayHear(Message message);
+        /** Returns whether the client may receive a message. */
+        boolean mayReceive(PubSubMessage message);
 
         /** Whether the client belongs to a library that adds up the {@code PUBSUB} replies of all nodes itself. */
         default boolean isClusterClient() {
             return false;
         }
 
-        /** There are messages to be sent, of which the event loop does not know yet. */
-        void ring();
+        /** Notifies the event loop that messages are waiting. */
+        void wakeUp();
 
-        /** The client does not read what it is sent; it gets no more messages. */
-        void cut();
+        /** Disconnects a client that is not keeping up. */
+        void disconnect();
     }
 
     private final Share share;
-    private final Line line;
-    private final Map<Kind, Set<ByteBuffer>> names = new EnumMap<>(Kind.class);
-    private @Nullable Channels channels;
+    private final Sink sink;
+    private final Map<SubscriptionKind, Set<ByteBuffer>> names = new EnumMap<>(SubscriptionKind.class);
+    private @Nullable PubSubBroker channels;
     private long nameBytes;
 
     /** The message of which only the first {@link #written} bytes have been written. */
@@ -64,42 +64,44 @@ public final class Subscriber implements AutoCloseable {
     private ArrayDeque<Push> unread = new ArrayDeque<>();
     private boolean wasLong;
     private long unreadBytes;
-    private boolean hasRung;
+    private boolean wakeUpPending;
     private boolean closed;
 
     /**
-     * Creates it.
+     * Creates a subscriber.
      *
-     * @param share of the client's connection in the memory of the server
+     * @param share the connection's share of server memory
      */
-    public Subscriber(Share share, Line line) {
+    public Subscriber(Share share, Sink line) {
         this.share = share;
-        this.line = line;
-        for (Kind kind : Kind.values()) {
+        this.sink = line;
+        for (SubscriptionKind kind : SubscriptionKind.values()) {
             names.put(kind, new LinkedHashSet<>());
         }
     }
 
-    private static int cost(Kind kind, byte[] name) {
-        return OVERHEAD + name.length + (kind == Kind.PATTERN ? (1 + name.length / Long.SIZE) * PATTERN : 0);
+    private static int cost(SubscriptionKind kind, byte[] name) {
+        return OVERHEAD
+                + name.length
+                + (kind == SubscriptionKind.PATTERN ? (1 + name.length / Long.SIZE) * PATTERN_BYTES : 0);
     }
 
-    private Set<ByteBuffer> of(Kind kind) {
+    private Set<ByteBuffer> of(SubscriptionKind kind) {
         return names.getOrDefault(kind, Set.of());
     }
 
-    /** {@return whether there is memory for so many more subscriptions} */
-    public boolean hasSpace(Kind kind, List<byte[]> more) {
+    /** {@return whether there is memory for these additional subscriptions} */
+    public boolean hasSpace(SubscriptionKind kind, List<byte[]> more) {
         long bytes = more.stream().mapToLong(name -> cost(kind, name)).sum();
-        boolean isThere = share.take(bytes);
+        boolean isThere = share.tryReserve(bytes);
         if (isThere) {
-            share.give(bytes); // what is subscribed to counts by itself
+            share.release(bytes); // subscriptions are accounted for separately
         }
         return isThere;
     }
 
-    /** Has the client hear a channel, or all that match a pattern. */
-    public void subscribe(Channels from, Kind kind, byte[] name) {
+    /** Subscribes to a channel or pattern. */
+    public void subscribe(PubSubBroker from, SubscriptionKind kind, byte[] name) {
         ByteBuffer key = ByteBuffer.wrap(name);
         if (of(kind).add(key)) {
             nameBytes += cost(kind, name);
@@ -108,7 +110,7 @@ public final class Subscriber implements AutoCloseable {
         }
     }
 
-    public void unsubscribe(Kind kind, byte[] name) {
+    public void unsubscribe(SubscriptionKind kind, byte[] name) {
         ByteBuffer key = ByteBuffer.wrap(name);
         if (channels != null && of(kind).remove(key)) {
             nameBytes -= cost(kind, name);
@@ -116,42 +118,44 @@ public final class Subscriber implements AutoCloseable {
         }
     }
 
-    /** {@return what it has subscribed to, in the order in which it did} */
-    public List<byte[]> names(Kind kind) {
+    /** {@return the subscribed names, in subscription order} */
+    public List<byte[]> names(SubscriptionKind kind) {
         return of(kind).stream().map(ByteBuffer::array).toList();
     }
 
-    /** {@return how many subscriptions a client is told that it has: those in shards count by themselves} */
-    public int count(Kind kind) {
-        return kind == Kind.SHARD
+    /** {@return the subscription count reported to the client, in which shard channels are counted separately} */
+    public int count(SubscriptionKind kind) {
+        return kind == SubscriptionKind.SHARD
                 ? of(kind).size()
-                : of(Kind.CHANNEL).size() + of(Kind.PATTERN).size();
+                : of(SubscriptionKind.CHANNEL).size()
+                        + of(SubscriptionKind.PATTERN).size();
     }
 
     public boolean isSubscribed() {
-        return count(Kind.CHANNEL) + count(Kind.SHARD) > 0;
+        return count(SubscriptionKind.CHANNEL) + count(SubscriptionKind.SHARD) > 0;
     }
 
-    /** {@return the numbers of its subscriptions, as {@code CLIENT LIST} has them} */
+    /** {@return the subscription counts in {@code CLIENT LIST} format} */
     public String describe() {
-        return " sub=" + of(Kind.CHANNEL).size() + " psub=" + of(Kind.PATTERN).size() + " ssub="
-                + of(Kind.SHARD).size();
+        return " sub=" + of(SubscriptionKind.CHANNEL).size() + " psub="
+                + of(SubscriptionKind.PATTERN).size() + " ssub="
+                + of(SubscriptionKind.SHARD).size();
     }
 
-    /** {@return about how much memory its subscriptions take} */
+    /** {@return the approximate memory held by the subscriptions} */
     public long bytes() {
         return nameBytes;
     }
 
-    boolean mayHear(Message message) {
-        return line.mayHear(message);
+    boolean mayReceive(PubSubMessage message) {
+        return sink.mayReceive(message);
     }
 
     boolean isClusterClient() {
-        return line.isClusterClient();
+        return sink.isClusterClient();
     }
 
-    /** Adds a message. */
+    /** Queues a message, or disconnects the client if its backlog is too large. */
     void add(Push push) {
         boolean isTooMuch;
         boolean rings;
@@ -159,20 +163,20 @@ public final class Subscriber implements AutoCloseable {
             if (closed) {
                 return;
             }
-            isTooMuch = (unreadBytes > 0 && unreadBytes + push.cost() > MOST_UNREAD) || !push.retain(share);
+            isTooMuch = (unreadBytes > 0 && unreadBytes + push.cost() > MAX_BACKLOG_BYTES) || !push.retain(share);
             closed = isTooMuch;
-            rings = !hasRung;
+            rings = !wakeUpPending;
             if (!isTooMuch) {
                 unread.add(push);
-                wasLong |= unread.size() > LONG_QUEUE;
+                wasLong |= unread.size() > SHRINK_THRESHOLD;
                 unreadBytes += push.cost();
-                hasRung = true;
+                wakeUpPending = true;
             }
         }
         if (isTooMuch) {
-            line.cut();
+            sink.disconnect();
         } else if (rings) {
-            line.ring();
+            sink.wakeUp();
         }
     }
 
@@ -182,7 +186,7 @@ public final class Subscriber implements AutoCloseable {
      * @param maxLength the length of a piece, in bytes
      * @return false if there was nothing to write
      */
-    public boolean writeNext(Output out, int maxLength) {
+    public boolean writeNext(RespOutput out, int maxLength) {
         Push push = unfinished == null ? next() : unfinished;
         if (push == null) {
             return false;
@@ -219,7 +223,7 @@ public final class Subscriber implements AutoCloseable {
             }
             next.release(share);
         }
-        hasRung = false;
+        wakeUpPending = false;
         if (wasLong) {
             unread = new ArrayDeque<>();
             wasLong = false;
@@ -228,17 +232,18 @@ public final class Subscriber implements AutoCloseable {
     }
 
     /**
-     * {@return whether {@link #writeNext} has to be called again} This holds until it has found nothing to write, even
-     * if the queue is empty, because new messages do not {@linkplain Line#ring ring} before that.
+     * {@return whether {@link #writeNext} has to be called again} This stays true until that method finds nothing to
+     * write, even if the queue is empty, because new messages do not {@linkplain Sink#wakeUp wake the event loop} until
+     * then.
      */
     public synchronized boolean hasNext() {
-        return hasRung;
+        return wakeUpPending;
     }
 
-    /** Ends all subscriptions, and forgets what is unread. */
+    /** Cancels all subscriptions and discards undelivered messages. */
     @Override
     public void close() {
-        for (Kind kind : Kind.values()) {
+        for (SubscriptionKind kind : SubscriptionKind.values()) {
             names(kind).forEach(name -> unsubscribe(kind, name));
         }
         releaseUnfinished();

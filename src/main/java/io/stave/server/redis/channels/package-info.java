@@ -1,4 +1,4 @@
-/** Messages to those who listen to a channel. */
+/** Redis pub/sub and keyspace notifications. */
 @NullMarked
 package io.stave.server.redis.channels;
 

@@ -1,20 +1,20 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.redis.Client;
+import io.stave.server.redis.RedisCommand.Group;
+import io.stave.server.redis.RedisCommand.KeySpec;
+import io.stave.server.redis.RedisCommandTable;
+import io.stave.server.redis.RedisSession;
 import io.stave.server.redis.TransactionQueue;
-import io.stave.server.redis.Verb.Group;
-import io.stave.server.redis.Verb.Keys;
-import io.stave.server.redis.Verbs;
-import io.stave.server.redis.channels.Census;
-import io.stave.server.redis.channels.Channels;
-import io.stave.server.redis.channels.Kind;
+import io.stave.server.redis.channels.PubSubBroker;
 import io.stave.server.redis.channels.Subscriber;
-import io.stave.server.redis.resp.Output;
-import io.stave.server.redis.resp.Parser;
+import io.stave.server.redis.channels.SubscriberQuery;
+import io.stave.server.redis.channels.SubscriptionKind;
+import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.server.redis.resp.Words;
-import io.stave.server.service.Message;
+import io.stave.server.redis.resp.RespOutput;
+import io.stave.server.redis.resp.RespParser;
+import io.stave.server.service.PubSubMessage;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,22 +22,22 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Commands that send messages, and that have a client hear them. */
+/** The pub/sub commands. */
 final class ChannelCommands {
 
-    private static final byte[] NOTHING = {};
-    private static final byte[] EVERYTHING = {'*'};
+    private static final byte[] EMPTY = {};
+    private static final byte[] MATCH_ALL = {'*'};
 
-    /** As long as keys may be: each name is compared with all patterns. */
-    private static final int LONGEST_NAME = 65_000;
+    /** The same limit as for keys. Every name is matched against all patterns. */
+    private static final int MAX_NAME_LENGTH = 65_000;
 
-    private static final int LONGEST_PATTERN = 1 << 10;
+    private static final int MAX_PATTERN_LENGTH = 1 << 10;
 
     private ChannelCommands() {}
 
-    static void addTo(Verbs verbs, Channels channels) {
-        for (Kind kind : Kind.values()) {
-            Keys keys = kind == Kind.SHARD ? Keys.ALL : Keys.NONE;
+    static void addTo(RedisCommandTable verbs, PubSubBroker channels) {
+        for (SubscriptionKind kind : SubscriptionKind.values()) {
+            KeySpec keys = kind == SubscriptionKind.SHARD ? KeySpec.ALL : KeySpec.NONE;
             verbs.add(
                     kind.subscribe.toUpperCase(Locale.ROOT),
                     -2,
@@ -51,25 +51,26 @@ final class ChannelCommands {
                     keys,
                     (client, words) -> unsubscribe(client, words, kind));
         }
-        verbs.add("PUBLISH", 3, Group.PUBLISH, Keys.NONE, (client, words) -> publish(client, words, false, channels));
-        verbs.add("SPUBLISH", 3, Group.PUBLISH, Keys.ONE, (client, words) -> publish(client, words, true, channels));
+        verbs.add(
+                "PUBLISH", 3, Group.PUBLISH, KeySpec.NONE, (client, words) -> publish(client, words, false, channels));
+        verbs.add("SPUBLISH", 3, Group.PUBLISH, KeySpec.ONE, (client, words) -> publish(client, words, true, channels));
         verbs.add(
                 "PUBSUB",
                 -2,
                 Group.SERVER,
-                Keys.NONE,
-                Help.beside("PUBSUB", (client, words) -> describe(client, words, channels)));
+                KeySpec.NONE,
+                SubcommandHelp.withHelp("PUBSUB", (client, words) -> describe(client, words, channels)));
     }
 
-    private static byte[] name(Words words, int index, int longest) {
+    private static byte[] name(CommandArgs words, int index, int longest) {
         if (words.length(index) > longest) {
-            throw new ReplyException(
-                    "ERR the name of a channel has at most " + LONGEST_NAME + " bytes, a pattern " + LONGEST_PATTERN);
+            throw new ReplyException("ERR channel names are limited to " + MAX_NAME_LENGTH + " bytes, and patterns to "
+                    + MAX_PATTERN_LENGTH);
         }
         return words.bytes(index);
     }
 
-    private static List<byte[]> names(Words words, int from, int longest) {
+    private static List<byte[]> names(CommandArgs words, int from, int longest) {
         List<byte[]> names = new ArrayList<>();
         for (int i = from; i < words.count(); i++) {
             names.add(name(words, i, longest));
@@ -77,12 +78,13 @@ final class ChannelCommands {
         return names;
     }
 
-    private static void subscribe(Client client, Words words, Kind kind, Channels channels) {
-        List<byte[]> names = names(words, 1, kind == Kind.PATTERN ? LONGEST_PATTERN : LONGEST_NAME);
+    private static void subscribe(
+            RedisSession client, CommandArgs words, SubscriptionKind kind, PubSubBroker channels) {
+        List<byte[]> names = names(words, 1, kind == SubscriptionKind.PATTERN ? MAX_PATTERN_LENGTH : MAX_NAME_LENGTH);
         change(client, (nothing, out) -> {
             Subscriber subscriber = client.connection().replies().subscriber();
             if (!subscriber.hasSpace(kind, names)) {
-                out.error(Parser.NO_MEMORY);
+                out.error(RespParser.NO_MEMORY);
                 return;
             }
             for (byte[] name : names) {
@@ -92,8 +94,8 @@ final class ChannelCommands {
         });
     }
 
-    private static void unsubscribe(Client client, Words words, Kind kind) {
-        List<byte[]> named = names(words, 1, LONGEST_NAME);
+    private static void unsubscribe(RedisSession client, CommandArgs words, SubscriptionKind kind) {
+        List<byte[]> named = names(words, 1, MAX_NAME_LENGTH);
         change(client, (nothing, out) -> {
             Subscriber subscriber = client.connection().replies().subscriber();
             List<byte[]> names = named.isEmpty() ? subscriber.names(kind) : named;
@@ -107,36 +109,41 @@ final class ChannelCommands {
         });
     }
 
-    /** Changes to what he listens when all that he has sent before is answered; else what comes next is not refused. */
-    private static void change(Client client, Reply<@Nullable Void> change) {
+    /**
+     * Changes subscriptions once all earlier commands have replied, so that the next command is checked against the new
+     * state.
+     */
+    private static void change(RedisSession client, Reply<@Nullable Void> change) {
         if (client.queue() == null) {
-            if (client.waits()) {
+            if (client.deferUntilIdle()) {
                 return;
             }
-            client.connection().replies().silence(false); // a message is no reply
+            client.connection()
+                    .replies()
+                    .silence(false); // confirmations are pushes, which CLIENT REPLY does not suppress
         }
         client.reply(change);
     }
 
-    private static void confirm(String what, byte @Nullable [] name, int count, Output out) {
+    private static void confirm(String what, byte @Nullable [] name, int count, RespOutput out) {
         out.push(3);
         out.bulk(what);
         if (name == null) {
-            out.nothing();
+            out.nil();
         } else {
             out.bulk(name);
         }
         out.number(count);
     }
 
-    /** Sends a message when all that the client has written before has taken effect. */
-    private static void publish(Client client, Words words, boolean sharded, Channels channels) {
-        Message message = client.message(sharded, name(words, 1, LONGEST_NAME), words.bytes(2));
+    /** Publishes a message once the client's earlier writes have taken effect. */
+    private static void publish(RedisSession client, CommandArgs words, boolean sharded, PubSubBroker channels) {
+        PubSubMessage message = client.message(sharded, name(words, 1, MAX_NAME_LENGTH), words.bytes(2));
         TransactionQueue queue = client.queue();
         if (queue != null) {
             client.reply((nothing, out) -> out.number(channels.count(message)));
-            queue.afterwards(() -> channels.publish(message));
-        } else if (!client.waits()) {
+            queue.afterCommit(() -> channels.publish(message));
+        } else if (!client.deferUntilIdle()) {
             int count = channels.publish(message);
             client.reply((nothing, out) -> out.number(count));
         }
@@ -144,22 +151,22 @@ final class ChannelCommands {
 
     /** PUBSUB: reports the subscribers on all nodes that would receive this client's messages. */
     @SuppressWarnings("ByteBufferBackingArray") // Names wrap whole arrays.
-    private static void describe(Client client, Words words, Channels channels) {
+    private static void describe(RedisSession client, CommandArgs words, PubSubBroker channels) {
         boolean sharded = words.is(1, "SHARDCHANNELS") || words.is(1, "SHARDNUMSUB");
-        Kind kind = sharded ? Kind.SHARD : Kind.CHANNEL;
-        Message scope = client.message(sharded, NOTHING, NOTHING);
-        Census census;
+        SubscriptionKind kind = sharded ? SubscriptionKind.SHARD : SubscriptionKind.CHANNEL;
+        PubSubMessage scope = client.message(sharded, EMPTY, EMPTY);
+        SubscriberQuery census;
         Reply<Map<ByteBuffer, Integer>> reply;
         if ((words.is(1, "CHANNELS") || words.is(1, "SHARDCHANNELS")) && words.count() <= 3) {
-            census = new Census(
-                    kind, scope, words.count() == 2 ? EVERYTHING : name(words, 2, LONGEST_PATTERN), List.of());
+            census = new SubscriberQuery(
+                    kind, scope, words.count() == 2 ? MATCH_ALL : name(words, 2, MAX_PATTERN_LENGTH), List.of());
             reply = (counts, out) -> {
                 out.array(counts.size());
                 counts.keySet().forEach(name -> out.bulk(name.array()));
             };
         } else if (words.is(1, "NUMSUB") || words.is(1, "SHARDNUMSUB")) {
-            List<byte[]> names = names(words, 2, LONGEST_NAME);
-            census = new Census(kind, scope, null, names);
+            List<byte[]> names = names(words, 2, MAX_NAME_LENGTH);
+            census = new SubscriberQuery(kind, scope, null, names);
             reply = (counts, out) -> {
                 out.array(2L * names.size());
                 for (byte[] name : names) {
@@ -168,12 +175,12 @@ final class ChannelCommands {
                 }
             };
         } else if (words.is(1, "NUMPAT") && words.count() == 2) {
-            census = new Census(Kind.PATTERN, scope, EVERYTHING, List.of());
+            census = new SubscriberQuery(SubscriptionKind.PATTERN, scope, MATCH_ALL, List.of());
             reply = (counts, out) -> out.number(counts.size());
         } else {
-            throw Verbs.unknownSubcommand(words);
+            throw RedisCommandTable.unknownSubcommand(words);
         }
-        if (!client.waits()) {
+        if (!client.deferUntilIdle()) {
             client.await(channels.count(census), reply);
         }
     }

@@ -1,12 +1,12 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.redis.Client;
-import io.stave.server.redis.Verb.Group;
-import io.stave.server.redis.Verb.Keys;
-import io.stave.server.redis.Verbs;
-import io.stave.server.redis.resp.Output;
+import io.stave.server.redis.RedisCommand.Group;
+import io.stave.server.redis.RedisCommand.KeySpec;
+import io.stave.server.redis.RedisCommandTable;
+import io.stave.server.redis.RedisSession;
+import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.server.redis.resp.Words;
+import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.MemberState;
 import io.stave.server.service.ShardInfo;
 import io.stave.server.service.Slots;
@@ -19,42 +19,42 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * {@code CLUSTER}: tells clients that know Redis Cluster which node leads which slots, so that they ask it without a
- * way around. Any other node would answer as well.
+ * The {@code CLUSTER} command. Tells cluster-aware clients which node leads which slots, which saves them a hop. Any
+ * node can still serve any key.
  */
 final class ClusterCommands {
 
     private static final int ID_LENGTH = 40;
 
-    /** What the ports between nodes of Redis are called; nobody uses them. */
-    private static final int BUS = 10_000;
+    /** Redis's cluster bus port offset. It is only reported; nothing listens there. */
+    private static final int BUS_PORT_OFFSET = 10_000;
 
-    /** A node as clients know it. */
-    private record Node(String id, String host, int port, boolean answers) {}
+    /** A node as presented to clients. */
+    private record Node(String id, String host, int port, boolean reachable) {}
 
     private ClusterCommands() {}
 
-    static void addTo(Verbs verbs) {
-        verbs.add("CLUSTER", -2, Group.SERVER, Keys.NONE, ClusterCommands::run);
+    static void addTo(RedisCommandTable verbs) {
+        verbs.add("CLUSTER", -2, Group.SERVER, KeySpec.NONE, ClusterCommands::run);
     }
 
-    private static void run(Client client, Words words) {
+    private static void run(RedisSession client, CommandArgs words) {
         List<ShardInfo> shards = client.service().shardList();
         if (shards.isEmpty()) {
             throw new ReplyException("ERR This instance has cluster support disabled");
         }
-        Help.beside("CLUSTER", (asking, subcommand) -> answer(asking, subcommand, shards))
+        SubcommandHelp.withHelp("CLUSTER", (asking, subcommand) -> answer(asking, subcommand, shards))
                 .run(client, words);
     }
 
-    private static void answer(Client client, Words words, List<ShardInfo> shards) {
+    private static void answer(RedisSession client, CommandArgs words, List<ShardInfo> shards) {
         if (words.is(1, "KEYSLOT") && words.count() == 3) {
             int slot = Slots.of(words.key(2, client.namespace()));
             client.reply((nothing, out) -> out.number(slot));
             return;
         }
         if (words.count() != 2) {
-            throw Verbs.unknownSubcommand(words);
+            throw RedisCommandTable.unknownSubcommand(words);
         }
         List<MemberState> members = client.service().members();
         Map<String, Node> nodes = nodes(members);
@@ -70,7 +70,7 @@ final class ClusterCommands {
         } else if (words.is(1, "MYID")) {
             client.reply((nothing, out) -> out.bulk(id(members.get(0).node())));
         } else {
-            throw Verbs.unknownSubcommand(words);
+            throw RedisCommandTable.unknownSubcommand(words);
         }
     }
 
@@ -84,7 +84,7 @@ final class ClusterCommands {
         return id.substring(0, ID_LENGTH);
     }
 
-    /** Those that serve the Redis protocol, by the names they have among themselves. */
+    /** Returns the nodes that serve the Redis protocol, by cluster address. */
     private static Map<String, Node> nodes(List<MemberState> members) {
         Map<String, Node> nodes = new LinkedHashMap<>();
         for (MemberState member : members) {
@@ -101,12 +101,12 @@ final class ClusterCommands {
         return nodes;
     }
 
-    /** Those of a shard's nodes that clients can reach; the one that leads first. */
+    /** Returns a shard's nodes that serve the Redis protocol, leader first. */
     private static List<Node> of(ShardInfo shard, Map<String, Node> nodes) {
         return shard.nodes().stream().filter(nodes::containsKey).map(nodes::get).collect(Collectors.toList());
     }
 
-    private static void slots(List<ShardInfo> shards, Map<String, Node> nodes, Output out) {
+    private static void slots(List<ShardInfo> shards, Map<String, Node> nodes, RespOutput out) {
         out.array(shards.size());
         for (ShardInfo shard : shards) {
             List<Node> own = of(shard, nodes);
@@ -123,7 +123,7 @@ final class ClusterCommands {
         }
     }
 
-    private static void shards(List<ShardInfo> shards, Map<String, Node> nodes, Output out) {
+    private static void shards(List<ShardInfo> shards, Map<String, Node> nodes, RespOutput out) {
         out.array(shards.size());
         for (ShardInfo shard : shards) {
             List<Node> own = of(shard, nodes);
@@ -149,12 +149,15 @@ final class ClusterCommands {
                 out.bulk("replication-offset");
                 out.number(0);
                 out.bulk("health");
-                out.bulk(node.answers() ? "online" : "fail");
+                out.bulk(node.reachable() ? "online" : "fail");
             }
         }
     }
 
-    /** One line a node. A node may lead one shard and follow in another, so all are masters, of the slots they lead. */
+    /**
+     * Formats {@code CLUSTER NODES}. A node may lead one shard and follow another, so each is listed as the master of
+     * the slots it leads.
+     */
     private static String describe(List<ShardInfo> shards, Map<String, Node> nodes, String self) {
         Map<String, StringBuilder> led = new HashMap<>();
         for (ShardInfo shard : shards) {
@@ -171,10 +174,10 @@ final class ClusterCommands {
                 .append(':')
                 .append(node.port())
                 .append('@')
-                .append(node.port() + BUS)
-                .append(name.equals(self) ? " myself,master" : node.answers() ? " master" : " master,fail")
+                .append(node.port() + BUS_PORT_OFFSET)
+                .append(name.equals(self) ? " myself,master" : node.reachable() ? " master" : " master,fail")
                 .append(" - 0 0 0 ")
-                .append(node.answers() ? "connected" : "disconnected")
+                .append(node.reachable() ? "connected" : "disconnected")
                 .append(led.getOrDefault(name, new StringBuilder()))
                 .append('\n'));
         return text.toString();

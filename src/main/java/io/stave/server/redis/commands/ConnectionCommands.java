@@ -1,40 +1,40 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.redis.Client;
-import io.stave.server.redis.Verb.Group;
-import io.stave.server.redis.Verb.Keys;
-import io.stave.server.redis.Verbs;
+import io.stave.server.redis.RedisCommand.Group;
+import io.stave.server.redis.RedisCommand.KeySpec;
+import io.stave.server.redis.RedisCommandTable;
+import io.stave.server.redis.RedisSession;
+import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.server.redis.resp.Words;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
-import io.stave.server.service.Numbers;
+import io.stave.server.service.NumericValues;
 import io.stave.server.util.Grant.Right;
 import java.util.stream.Collectors;
 
-/** Commands about the connection: who is at its end, and how he wants to be spoken to. */
+/** Connection commands: authentication, protocol negotiation and client settings. */
 final class ConnectionCommands {
 
-    /** The release of Redis whose commands these are. */
+    /** The Redis version whose commands are implemented. */
     static final String VERSION = "7.2.4";
 
-    /** What clients take for a server that they may send writes to. */
+    /** The role that clients treat as writable. */
     static final String ROLE = "master";
 
-    private static final long LONGEST_WAIT_MILLIS = 60_000;
+    private static final long MAX_WAIT_MILLIS = 60_000;
 
-    /** The server keeps these as long as the connection lasts. */
-    private static final int LONGEST_NAME = 256;
+    /** Bounded because names are kept for the life of the connection. */
+    private static final int MAX_NAME_LENGTH = 256;
 
     private static final String DEFAULT_USER = "default";
 
     private ConnectionCommands() {}
 
-    static void addTo(Verbs verbs) {
-        verbs.add("PING", -1, Group.CONNECTION, Keys.NONE, ConnectionCommands::ping);
-        verbs.add("ECHO", 2, Group.CONNECTION, Keys.NONE, (client, words) -> {
+    static void addTo(RedisCommandTable verbs) {
+        verbs.add("PING", -1, Group.CONNECTION, KeySpec.NONE, ConnectionCommands::ping);
+        verbs.add("ECHO", 2, Group.CONNECTION, KeySpec.NONE, (client, words) -> {
             byte[] text = words.bytes(1);
             client.reply((nothing, out) -> out.bulk(text));
         });
@@ -42,39 +42,51 @@ final class ConnectionCommands {
                 "TIME",
                 1,
                 Group.CONNECTION,
-                Keys.NONE,
+                KeySpec.NONE,
                 (client, words) -> client.reply((nothing, out) -> {
                     long millis = client.now();
                     out.array(2);
                     out.bulk(Long.toString(millis / 1_000));
                     out.bulk(Long.toString(millis % 1_000 * 1_000));
                 }));
-        verbs.add("SELECT", 2, Group.CONNECTION, Keys.NONE, (client, words) -> {
+        verbs.add("SELECT", 2, Group.CONNECTION, KeySpec.NONE, (client, words) -> {
             client.namespace(namespace(words, 1));
             client.reply((nothing, out) -> out.ok());
         });
         verbs.add(
-                "ASKING", 1, Group.CONNECTION, Keys.NONE, (client, words) -> client.reply((nothing, out) -> out.ok()));
+                "ASKING",
+                1,
+                Group.CONNECTION,
+                KeySpec.NONE,
+                (client, words) -> client.reply((nothing, out) -> out.ok()));
         readAt(verbs, "READONLY", Consistency.ONE);
         readAt(verbs, "READWRITE", Consistency.QUORUM);
-        verbs.add("WAIT", 3, Group.CONNECTION, Keys.NONE, ConnectionCommands::await);
-        verbs.add("CLIENT", -2, Group.SERVER, Keys.NONE, Help.beside("CLIENT", ConnectionCommands::client));
-        verbs.add("AUTH", -2, Group.STRANGERS, Keys.NONE, ConnectionCommands::login);
-        verbs.add("HELLO", -1, Group.STRANGERS, Keys.NONE, ConnectionCommands::hello);
-        verbs.add("QUIT", -1, Group.STRANGERS, Keys.NONE, (client, words) -> {
+        verbs.add("WAIT", 3, Group.CONNECTION, KeySpec.NONE, ConnectionCommands::await);
+        verbs.add(
+                "CLIENT",
+                -2,
+                Group.SERVER,
+                KeySpec.NONE,
+                SubcommandHelp.withHelp("CLIENT", ConnectionCommands::client));
+        verbs.add("AUTH", -2, Group.NO_AUTH, KeySpec.NONE, ConnectionCommands::login);
+        verbs.add("HELLO", -1, Group.NO_AUTH, KeySpec.NONE, ConnectionCommands::hello);
+        verbs.add("QUIT", -1, Group.NO_AUTH, KeySpec.NONE, (client, words) -> {
             client.connection().replies().reply((nothing, out) -> out.ok());
             client.connection().end();
         });
-        verbs.add("RESET", 1, Group.STRANGERS, Keys.NONE, (client, words) -> {
-            if (!client.waits()) {
+        verbs.add("RESET", 1, Group.NO_AUTH, KeySpec.NONE, (client, words) -> {
+            if (!client.deferUntilIdle()) {
                 client.reset();
                 client.reply((nothing, out) -> out.simple("RESET"));
             }
         });
     }
 
-    /** Tells how many machines but one have the writes that this connection has sent. */
-    private static void await(Client client, Words words) {
+    /**
+     * {@code WAIT}: replies with the number of replicas that have this connection's writes, not counting the primary
+     * copy.
+     */
+    private static void await(RedisSession client, CommandArgs words) {
         long wanted = words.number(1);
         long millis = words.number(2, "ERR timeout is not an integer or out of range");
         if (millis < 0) {
@@ -83,28 +95,28 @@ final class ConnectionCommands {
         KeyValueService service = client.service();
         if (client.queue() != null) {
             client.reply((nothing, out) -> out.number(service.replicas(Consistency.QUORUM) - 1));
-        } else if (!client.waits()) {
+        } else if (!client.deferUntilIdle()) {
             client.await(
                     service.replicas(
                             (int) Math.min(wanted, Integer.MAX_VALUE - 1) + 1,
-                            millis == 0 ? LONGEST_WAIT_MILLIS : Math.min(millis, LONGEST_WAIT_MILLIS)),
+                            millis == 0 ? MAX_WAIT_MILLIS : Math.min(millis, MAX_WAIT_MILLIS)),
                     (count, out) -> out.number(count - 1));
         }
     }
 
-    private static void readAt(Verbs verbs, String name, Consistency consistency) {
-        verbs.add(name, 1, Group.CONNECTION, Keys.NONE, (client, words) -> {
-            // The reads before this one are not meant.
-            if (!client.waits()) {
+    private static void readAt(RedisCommandTable verbs, String name, Consistency consistency) {
+        verbs.add(name, 1, Group.CONNECTION, KeySpec.NONE, (client, words) -> {
+            // The new level must not apply to earlier reads.
+            if (!client.deferUntilIdle()) {
                 client.consistency(consistency);
                 client.reply((nothing, out) -> out.ok());
             }
         });
     }
 
-    private static void ping(Client client, Words words) {
+    private static void ping(RedisSession client, CommandArgs words) {
         if (client.isSubscribed() && !client.isResp3() && words.count() <= 2) {
-            // Where replies look like messages, this one is told apart by its form.
+            // A subscribed RESP2 client expects the reply in the shape of a message.
             byte[] text = words.count() == 1 ? new byte[0] : words.bytes(1);
             client.reply((nothing, out) -> {
                 out.array(2);
@@ -117,24 +129,24 @@ final class ConnectionCommands {
             byte[] text = words.bytes(1);
             client.reply((nothing, out) -> out.bulk(text));
         } else {
-            throw Client.wrongNumber("ping");
+            throw RedisSession.wrongArity("ping");
         }
     }
 
-    /** A namespace by its name, or by the number that clients know a database by. */
-    static Namespace namespace(Words words, int index) {
-        Long number = Numbers.parseLong(words.bytes(index));
+    /** Parses a namespace name or a Redis database number. */
+    static Namespace namespace(CommandArgs words, int index) {
+        Long number = NumericValues.parseLong(words.bytes(index));
         if (number != null && number < 0) {
             throw new ReplyException("ERR DB index is out of range");
         }
         return Namespace.of(words.text(index));
     }
 
-    private static void login(Client client, Words words) {
+    private static void login(RedisSession client, CommandArgs words) {
         if (words.count() > 3) {
             throw new ReplyException(ReplyException.SYNTAX);
         }
-        if (words.count() == 2 && !client.login().isNeeded()) {
+        if (words.count() == 2 && !client.login().isRequired()) {
             throw new ReplyException("ERR AUTH <password> called without any password configured for the default "
                     + "user. Are you sure your configuration is correct?");
         }
@@ -146,8 +158,8 @@ final class ConnectionCommands {
         client.connection().replies().reply((nothing, out) -> out.ok());
     }
 
-    private static void hello(Client client, Words words) {
-        if (client.waits()) {
+    private static void hello(RedisSession client, CommandArgs words) {
+        if (client.deferUntilIdle()) {
             return;
         }
         boolean resp3 = client.isResp3();
@@ -166,7 +178,7 @@ final class ConnectionCommands {
                 i += 2;
             } else if (words.is(i, "SETNAME") && i + 1 < words.count()) {
                 i++;
-                name = word(words, i, "Client names");
+                name = clientAttribute(words, i, "Client names");
             } else {
                 throw new ReplyException("ERR Syntax error in HELLO option '" + words.text(i) + "'");
             }
@@ -174,15 +186,15 @@ final class ConnectionCommands {
         if (login > 0) {
             client.login(words.text(login + 1), words.text(login + 2));
         }
-        if (!client.login().isKnown()) {
+        if (!client.login().isAuthenticated()) {
             throw new ReplyException("NOAUTH HELLO must be called with the client already authenticated, otherwise "
                     + "the HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select "
                     + "the RESP protocol version at the same time");
         }
         if (name != null) {
-            client.about().name = name;
+            client.info().name = name;
         }
-        client.form(resp3);
+        client.setResp3(resp3);
         client.connection().replies().reply((nothing, out) -> {
             out.map(7);
             out.bulk("server");
@@ -202,10 +214,10 @@ final class ConnectionCommands {
         });
     }
 
-    /** A word that may stand in the list of clients, which is cut at spaces. */
-    private static String word(Words words, int index, String what) {
-        if (words.length(index) > LONGEST_NAME) {
-            throw new ReplyException("ERR " + what + " have at most " + LONGEST_NAME + " characters.");
+    /** Validates a value for {@code CLIENT LIST}, whose fields are separated by spaces. */
+    private static String clientAttribute(CommandArgs words, int index, String what) {
+        if (words.length(index) > MAX_NAME_LENGTH) {
+            throw new ReplyException("ERR " + what + " cannot be longer than " + MAX_NAME_LENGTH + " characters.");
         }
         String word = words.text(index);
         if (!word.chars().allMatch(character -> character > ' ' && character < 0x7F)) {
@@ -214,19 +226,19 @@ final class ConnectionCommands {
         return word;
     }
 
-    private static void client(Client client, Words words) {
+    private static void client(RedisSession client, CommandArgs words) {
         Reply<Void> answer = (nothing, out) -> out.ok();
         int count = words.count();
         if (words.is(1, "ID") && count == 2) {
             answer = (nothing, out) -> out.number(client.id());
         } else if (words.is(1, "SETNAME") && count == 3) {
-            client.about().name = word(words, 2, "Client names");
+            client.info().name = clientAttribute(words, 2, "Client names");
         } else if (words.is(1, "GETNAME") && count == 2) {
             answer = (nothing, out) -> {
-                if (client.about().name.isEmpty()) {
-                    out.nothing();
+                if (client.info().name.isEmpty()) {
+                    out.nil();
                 } else {
-                    out.bulk(client.about().name);
+                    out.bulk(client.info().name);
                 }
             };
         } else if (words.is(1, "SETINFO") && count == 4) {
@@ -241,22 +253,22 @@ final class ConnectionCommands {
         } else if (words.is(1, "REPLY") && count == 3) {
             reply(client, words);
         } else if (!words.is(1, "NO-EVICT") && !words.is(1, "NO-TOUCH") || count != 3) {
-            throw Verbs.unknownSubcommand(words);
+            throw RedisCommandTable.unknownSubcommand(words);
         }
         client.reply(answer);
     }
 
-    private static void setInfo(Client client, Words words) {
+    private static void setInfo(RedisSession client, CommandArgs words) {
         if (words.is(2, "LIB-NAME")) {
-            client.about().library = word(words, 3, "lib-name");
+            client.info().library = clientAttribute(words, 3, "lib-name");
         } else if (words.is(2, "LIB-VER")) {
-            client.about().libraryVersion = word(words, 3, "lib-ver");
+            client.info().libraryVersion = clientAttribute(words, 3, "lib-ver");
         } else {
             throw new ReplyException("ERR Unrecognized option '" + words.text(2) + "'");
         }
     }
 
-    private static void reply(Client client, Words words) {
+    private static void reply(RedisSession client, CommandArgs words) {
         if (words.is(2, "ON")) {
             client.silence(false);
         } else if (words.is(2, "OFF")) {
@@ -268,8 +280,8 @@ final class ConnectionCommands {
         }
     }
 
-    /** Clients that hear of a cluster ask {@code CLUSTER} which node leads which slots. */
-    static String mode(Client client) {
-        return client.service().isDivided() ? "cluster" : "standalone";
+    /** Returns the server mode. In cluster mode, clients query {@code CLUSTER} for the slot map. */
+    static String mode(RedisSession client) {
+        return client.service().isSharded() ? "cluster" : "standalone";
     }
 }

@@ -1,14 +1,14 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.redis.Client;
-import io.stave.server.redis.Verb.Group;
-import io.stave.server.redis.Verb.Keys;
-import io.stave.server.redis.Verbs;
+import io.stave.server.redis.RedisCommand.Group;
+import io.stave.server.redis.RedisCommand.KeySpec;
+import io.stave.server.redis.RedisCommandTable;
+import io.stave.server.redis.RedisSession;
+import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.redis.resp.Glob;
-import io.stave.server.redis.resp.Output;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.server.redis.resp.Words;
+import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.Hash;
 import io.stave.server.service.Hash.Field;
 import io.stave.server.service.HashCommand;
@@ -16,8 +16,8 @@ import io.stave.server.service.HashCommand.AddDecimalToField;
 import io.stave.server.service.HashCommand.AddToField;
 import io.stave.server.service.HashCommand.DeleteFields;
 import io.stave.server.service.HashCommand.SetFields;
-import io.stave.server.service.Key;
-import io.stave.server.service.Numbers;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.NumericValues;
 import io.stave.server.service.Result;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
@@ -27,14 +27,14 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Commands about the fields of a hash. A read gets the whole hash, and takes what it wants. */
+/** The hash commands. Reads fetch the whole hash and extract the requested fields. */
 final class HashCommands {
 
-    /** So many fields HRANDFIELD picks at a time, if they may come more than once. */
-    private static final long MOST_PICKED = 1 << 20;
+    /** The limit for HRANDFIELD with a negative count, which allows repeats. */
+    private static final long MAX_RANDOM_FIELDS = 1 << 20;
 
-    /** The longest pattern for fields, in bytes: the event loop compares all of them with it. */
-    private static final int LONGEST_PATTERN = 1 << 10;
+    /** Limit in bytes. Kept small because fields are matched on the event loop. */
+    private static final int MAX_PATTERN_LENGTH = 1 << 10;
 
     private static final Reply<Outcome> NUMBER = (outcome, out) -> {
         check(outcome.result());
@@ -43,51 +43,51 @@ final class HashCommands {
 
     private HashCommands() {}
 
-    static void addTo(Verbs verbs) {
-        verbs.add("HSET", -4, Group.WRITE, Keys.ONE, (client, words) -> set(client, words, "hset", NUMBER));
+    static void addTo(RedisCommandTable verbs) {
+        verbs.add("HSET", -4, Group.WRITE, KeySpec.ONE, (client, words) -> set(client, words, "hset", NUMBER));
         verbs.add(
                 "HMSET",
                 -4,
                 Group.WRITE,
-                Keys.ONE,
+                KeySpec.ONE,
                 (client, words) -> set(client, words, "hmset", (outcome, out) -> {
                     check(outcome.result());
                     out.ok();
                 }));
-        verbs.add("HSETNX", 4, Group.WRITE, Keys.ONE, (client, words) -> {
+        verbs.add("HSETNX", 4, Group.WRITE, KeySpec.ONE, (client, words) -> {
             Field field = new Field(words.bytes(2), words.bytes(3));
-            client.change(new SetFields(client.key(words, 1), true, List.of(field)), NUMBER);
+            client.execute(new SetFields(client.key(words, 1), true, List.of(field)), NUMBER);
         });
         verbs.add(
                 "HDEL",
                 -3,
                 Group.WRITE,
-                Keys.ONE,
+                KeySpec.ONE,
                 (client, words) -> change(client, words, (all, key) -> new DeleteFields(key, names(all)), NUMBER));
-        verbs.add("HINCRBY", 4, Group.WRITE, Keys.ONE, (client, words) -> {
+        verbs.add("HINCRBY", 4, Group.WRITE, KeySpec.ONE, (client, words) -> {
             long by = words.number(3);
-            client.change(new AddToField(client.key(words, 1), words.bytes(2), by), NUMBER);
+            client.execute(new AddToField(client.key(words, 1), words.bytes(2), by), NUMBER);
         });
-        verbs.add("HINCRBYFLOAT", 4, Group.WRITE, Keys.ONE, HashCommands::addDecimal);
-        verbs.add("HGET", 3, Group.READ, Keys.ONE, (client, words) -> {
+        verbs.add("HINCRBYFLOAT", 4, Group.WRITE, KeySpec.ONE, HashCommands::addDecimal);
+        verbs.add("HGET", 3, Group.READ, KeySpec.ONE, (client, words) -> {
             byte[] name = words.bytes(2);
             lookUp(client, words, (hash, out) -> write(hash.get(name), out));
         });
-        verbs.add("HMGET", -3, Group.READ, Keys.ONE, (client, words) -> {
+        verbs.add("HMGET", -3, Group.READ, KeySpec.ONE, (client, words) -> {
             List<byte[]> names = names(words);
             lookUp(client, words, (hash, out) -> {
                 out.array(names.size());
                 names.forEach(name -> write(hash.get(name), out));
             });
         });
-        verbs.add("HSTRLEN", 3, Group.READ, Keys.ONE, (client, words) -> {
+        verbs.add("HSTRLEN", 3, Group.READ, KeySpec.ONE, (client, words) -> {
             byte[] name = words.bytes(2);
             lookUp(client, words, (hash, out) -> {
                 byte[] value = hash.get(name);
                 out.number(value == null ? 0 : value.length);
             });
         });
-        verbs.add("HEXISTS", 3, Group.READ, Keys.ONE, (client, words) -> {
+        verbs.add("HEXISTS", 3, Group.READ, KeySpec.ONE, (client, words) -> {
             byte[] name = words.bytes(2);
             lookUp(client, words, (hash, out) -> out.number(hash.get(name) == null ? 0 : 1));
         });
@@ -95,13 +95,13 @@ final class HashCommands {
                 "HLEN",
                 2,
                 Group.READ,
-                Keys.ONE,
+                KeySpec.ONE,
                 (client, words) -> lookUp(client, words, (hash, out) -> out.number(hash.size())));
         verbs.add(
                 "HGETALL",
                 2,
                 Group.READ,
-                Keys.ONE,
+                KeySpec.ONE,
                 (client, words) -> read(client, words, (hash, out) -> {
                     out.map(hash.size());
                     for (Hash.Cursor fields = hash.fields(); fields.next(); ) {
@@ -113,7 +113,7 @@ final class HashCommands {
                 "HKEYS",
                 2,
                 Group.READ,
-                Keys.ONE,
+                KeySpec.ONE,
                 (client, words) -> read(client, words, (hash, out) -> {
                     out.array(hash.size());
                     for (Hash.Cursor fields = hash.fields(); fields.next(); ) {
@@ -124,15 +124,15 @@ final class HashCommands {
                 "HVALS",
                 2,
                 Group.READ,
-                Keys.ONE,
+                KeySpec.ONE,
                 (client, words) -> read(client, words, (hash, out) -> {
                     out.array(hash.size());
                     for (Hash.Cursor fields = hash.fields(); fields.next(); ) {
                         out.bulk(fields.value());
                     }
                 }));
-        verbs.add("HRANDFIELD", -2, Group.READ, Keys.ONE, HashCommands::pick);
-        verbs.add("HSCAN", -3, Group.READ, Keys.ONE, HashCommands::scan);
+        verbs.add("HRANDFIELD", -2, Group.READ, KeySpec.ONE, HashCommands::pick);
+        verbs.add("HSCAN", -3, Group.READ, KeySpec.ONE, HashCommands::scan);
     }
 
     private static @Nullable Value checkType(@Nullable Value value) {
@@ -142,47 +142,47 @@ final class HashCommands {
         return value;
     }
 
-    private static void read(Client client, Words words, Reply<Hash> answer) {
+    private static void read(RedisSession client, CommandArgs words, Reply<Hash> answer) {
         client.read(client.key(words, 1), (value, out) -> answer.write(Hash.of(checkType(value)), out));
     }
 
     /** Reads single fields, which is cheap even between the updates of a script. */
-    private static void lookUp(Client client, Words words, Reply<Hash.Lookup> answer) {
+    private static void lookUp(RedisSession client, CommandArgs words, Reply<Hash.Lookup> answer) {
         client.read(client.key(words, 1), (value, out) -> answer.write(Hash.lookup(checkType(value)), out));
     }
 
-    private static void write(byte @Nullable [] value, Output out) {
+    private static void write(byte @Nullable [] value, RespOutput out) {
         if (value == null) {
-            out.nothing();
+            out.nil();
         } else {
             out.bulk(value);
         }
     }
 
-    /** The error for what a command could not do. */
+    /** Throws the Redis error for a failed result. */
     private static void check(Result result) {
         switch (result.status()) {
             case NOT_A_NUMBER -> throw new ReplyException("ERR hash value is not an integer");
             case TOO_LONG ->
-                throw new ReplyException("ERR the hash would have more than " + Value.CHUNK_LENGTH
-                        + " bytes, names and lengths of its fields included; nothing was changed");
+                throw new ReplyException("ERR the hash would exceed " + Value.CHUNK_LENGTH
+                        + " bytes, including field names and lengths; nothing was changed");
             default -> StringCommands.check(result);
         }
     }
 
-    /** Makes a command of words. */
-    private interface Maker {
-        HashCommand make(Words words, Key key);
+    /** Builds a service command from the arguments. */
+    private interface CommandFactory {
+        HashCommand make(CommandArgs words, NamespacedKey key);
     }
 
-    /** Has one carried out that may name very many fields. */
-    private static void change(Client client, Words words, Maker maker, Reply<Outcome> answer) {
-        client.change(words, (all, namespace) -> List.of(maker.make(all, all.key(1, namespace))), answer);
+    /** Executes a command that may name very many fields. */
+    private static void change(RedisSession client, CommandArgs words, CommandFactory maker, Reply<Outcome> answer) {
+        client.execute(words, (all, namespace) -> List.of(maker.make(all, all.key(1, namespace))), answer);
     }
 
-    private static void set(Client client, Words words, String name, Reply<Outcome> answer) {
+    private static void set(RedisSession client, CommandArgs words, String name, Reply<Outcome> answer) {
         if (words.count() % 2 == 1) {
-            throw Client.wrongNumber(name);
+            throw RedisSession.wrongArity(name);
         }
         change(
                 client,
@@ -197,8 +197,8 @@ final class HashCommands {
                 answer);
     }
 
-    /** {@return all words behind the key} */
-    private static List<byte[]> names(Words words) {
+    /** {@return the arguments after the key} */
+    private static List<byte[]> names(CommandArgs words) {
         List<byte[]> names = new ArrayList<>(words.count() - 2);
         for (int i = 2; i < words.count(); i++) {
             names.add(words.bytes(i));
@@ -206,15 +206,15 @@ final class HashCommands {
         return names;
     }
 
-    private static void addDecimal(Client client, Words words) {
+    private static void addDecimal(RedisSession client, CommandArgs words) {
         if (StringCommands.isInfinite(words, 3)) {
             throw new ReplyException("ERR value is NaN or Infinity");
         }
-        BigDecimal by = Numbers.parseDecimal(words.bytes(3));
+        BigDecimal by = NumericValues.parseDecimal(words.bytes(3));
         if (by == null) {
             throw new ReplyException(ReplyException.NOT_A_FLOAT);
         }
-        client.change(new AddDecimalToField(client.key(words, 1), words.bytes(2), by), (outcome, out) -> {
+        client.execute(new AddDecimalToField(client.key(words, 1), words.bytes(2), by), (outcome, out) -> {
             if (outcome.result().status() == Result.Status.NOT_A_NUMBER) {
                 throw new ReplyException("ERR hash value is not a float");
             }
@@ -223,11 +223,11 @@ final class HashCommands {
         });
     }
 
-    private static void pick(Client client, Words words) {
+    private static void pick(RedisSession client, CommandArgs words) {
         if (words.count() == 2) {
             read(client, words, (hash, out) -> {
                 if (hash.isEmpty()) {
-                    out.nothing();
+                    out.nil();
                 } else {
                     choose(hash, hash.size(), 1, false, out);
                 }
@@ -239,9 +239,9 @@ final class HashCommands {
         if (words.count() > 3 && !values) {
             throw new ReplyException(ReplyException.SYNTAX);
         }
-        if (count < -MOST_PICKED) {
+        if (count < -MAX_RANDOM_FIELDS) {
             throw new ReplyException(
-                    "ERR value is out of range: at most " + MOST_PICKED + " fields are picked at a time");
+                    "ERR value is out of range: at most " + MAX_RANDOM_FIELDS + " fields can be requested at a time");
         }
         read(client, words, (hash, out) -> {
             int size = hash.size();
@@ -255,8 +255,8 @@ final class HashCommands {
         });
     }
 
-    /** Writes any fields, some of them maybe more than once. */
-    private static void pick(Hash hash, long count, boolean values, Output out) {
+    /** Writes random fields, possibly with repeats. */
+    private static void pick(Hash hash, long count, boolean values, RespOutput out) {
         List<Field> all = new ArrayList<>();
         for (Hash.Cursor fields = hash.fields(); fields.next(); ) {
             all.add(new Field(fields.name(), fields.value()));
@@ -267,8 +267,8 @@ final class HashCommands {
         }
     }
 
-    /** Writes so many different fields, each with the same chance, in their order. */
-    private static void choose(Hash hash, int size, long count, boolean values, Output out) {
+    /** Writes a uniform sample of distinct fields, in hash order. */
+    private static void choose(Hash hash, int size, long count, boolean values, RespOutput out) {
         int left = size;
         long wanted = count;
         for (Hash.Cursor fields = hash.fields(); wanted > 0 && fields.next(); left--) {
@@ -279,7 +279,7 @@ final class HashCommands {
         }
     }
 
-    private static void write(byte[] name, byte[] value, boolean withValue, Output out) {
+    private static void write(byte[] name, byte[] value, boolean withValue, RespOutput out) {
         if (withValue && out.isResp3()) {
             out.array(2);
         }
@@ -289,8 +289,8 @@ final class HashCommands {
         }
     }
 
-    /** Answers with all fields at once: to read the hash again for each few of them would take longer. */
-    private static void scan(Client client, Words words) {
+    /** Returns all fields in one reply, since paging would reread the whole hash for each page. */
+    private static void scan(RedisSession client, CommandArgs words) {
         boolean isOver = NamespaceCommands.cursor(words.text(2)) != 0;
         byte[] match = {'*'};
         for (int i = 3; i < words.count(); i += 2) {
@@ -302,8 +302,8 @@ final class HashCommands {
                 throw new ReplyException(ReplyException.SYNTAX);
             }
         }
-        if (match.length > LONGEST_PATTERN) {
-            throw new ReplyException("ERR a pattern for fields has at most " + LONGEST_PATTERN + " bytes");
+        if (match.length > MAX_PATTERN_LENGTH) {
+            throw new ReplyException("ERR field pattern exceeds " + MAX_PATTERN_LENGTH + " bytes");
         }
         Glob pattern = new Glob(match);
         read(client, words, (hash, out) -> {

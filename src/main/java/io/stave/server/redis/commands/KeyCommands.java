@@ -1,21 +1,21 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.redis.Client;
-import io.stave.server.redis.Verb.Group;
-import io.stave.server.redis.Verb.Keys;
-import io.stave.server.redis.Verbs;
-import io.stave.server.redis.Versions;
-import io.stave.server.redis.resp.Output;
+import io.stave.server.redis.KeyVersions;
+import io.stave.server.redis.RedisCommand.Group;
+import io.stave.server.redis.RedisCommand.KeySpec;
+import io.stave.server.redis.RedisCommandTable;
+import io.stave.server.redis.RedisSession;
+import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.server.redis.resp.Words;
+import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Command.SetExpiry.When;
 import io.stave.server.service.Hash;
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
-import io.stave.server.service.Numbers;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.NumericValues;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.Transaction.Outcome;
@@ -31,37 +31,37 @@ import java.util.function.ToLongBiFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Commands about keys as such: whether they exist, what they are called and when they expire. */
+/** Generic key commands: existence, deletion, renaming, copying and expiry. */
 final class KeyCommands {
 
-    /** What TYPE says of values. */
+    /** The type names that TYPE can return for existing keys. */
     static final Set<String> TYPES =
             Arrays.stream(Value.Type.values()).map(KeyCommands::name).collect(Collectors.toUnmodifiableSet());
 
-    private static final int MOST_EMBEDDED = 44;
-    private static final int MOST_FIELDS_IN_LIST = 512;
-    private static final int LONGEST_IN_LIST = 64;
+    private static final int MAX_EMBSTR_LENGTH = 44;
+    private static final int MAX_LISTPACK_ENTRIES = 512;
+    private static final int MAX_LISTPACK_VALUE = 64;
 
     private static final Reply<Outcome> COUNT_DONE = (outcome, out) ->
             out.number(outcome.results().stream().filter(Result::done).count());
 
     private KeyCommands() {}
 
-    static void addTo(Verbs verbs) {
-        verbs.add("DEL", -2, Group.WRITE, Keys.ALL, KeyCommands::delete);
-        verbs.add("UNLINK", -2, Group.WRITE, Keys.ALL, KeyCommands::delete);
-        verbs.add("EXISTS", -2, Group.READ, Keys.ALL, KeyCommands::count);
-        verbs.add("TOUCH", -2, Group.READ, Keys.ALL, KeyCommands::count);
+    static void addTo(RedisCommandTable verbs) {
+        verbs.add("DEL", -2, Group.WRITE, KeySpec.ALL, KeyCommands::delete);
+        verbs.add("UNLINK", -2, Group.WRITE, KeySpec.ALL, KeyCommands::delete);
+        verbs.add("EXISTS", -2, Group.READ, KeySpec.ALL, KeyCommands::count);
+        verbs.add("TOUCH", -2, Group.READ, KeySpec.ALL, KeyCommands::count);
         verbs.add(
                 "TYPE",
                 2,
                 Group.READ,
-                Keys.ONE,
+                KeySpec.ONE,
                 (client, words) -> client.read(client.key(words, 1), (value, out) -> out.simple(type(value))));
-        verbs.add("RENAME", 3, Group.WRITE, Keys.TWO, (client, words) -> rename(client, words, true));
-        verbs.add("RENAMENX", 3, Group.WRITE, Keys.TWO, (client, words) -> rename(client, words, false));
-        verbs.add("MOVE", 3, Group.WRITE, Keys.ONE, KeyCommands::move);
-        verbs.add("COPY", -3, Group.WRITE, Keys.TWO, KeyCommands::copy);
+        verbs.add("RENAME", 3, Group.WRITE, KeySpec.TWO, (client, words) -> rename(client, words, true));
+        verbs.add("RENAMENX", 3, Group.WRITE, KeySpec.TWO, (client, words) -> rename(client, words, false));
+        verbs.add("MOVE", 3, Group.WRITE, KeySpec.ONE, KeyCommands::move);
+        verbs.add("COPY", -3, Group.WRITE, KeySpec.TWO, KeyCommands::copy);
         expire(verbs, "EXPIRE", TimeUnit.SECONDS, true);
         expire(verbs, "PEXPIRE", TimeUnit.MILLISECONDS, true);
         expire(verbs, "EXPIREAT", TimeUnit.SECONDS, false);
@@ -70,18 +70,20 @@ final class KeyCommands {
                 "PERSIST",
                 2,
                 Group.WRITE,
-                Keys.ONE,
+                KeySpec.ONE,
                 (client, words) ->
-                        client.change(new SetExpiry(client.key(words, 1), Value.NEVER, When.ALWAYS), COUNT_DONE));
+                        client.execute(new SetExpiry(client.key(words, 1), Value.NEVER, When.ALWAYS), COUNT_DONE));
         time(verbs, "TTL", (value, now) -> Math.max(0, value.expiry() - now + 500) / 1_000);
         time(verbs, "PTTL", (value, now) -> Math.max(0, value.expiry() - now));
         time(verbs, "EXPIRETIME", (value, now) -> (value.expiry() + 500) / 1_000);
         time(verbs, "PEXPIRETIME", (value, now) -> value.expiry());
-        verbs.add("OBJECT", -2, Group.READ, new Keys(2, 2, 1), Help.beside("OBJECT", KeyCommands::object));
-        verbs.add("MEMORY", -2, Group.READ, new Keys(2, 2, 1), Help.beside("MEMORY", KeyCommands::memory));
+        verbs.add(
+                "OBJECT", -2, Group.READ, new KeySpec(2, 2, 1), SubcommandHelp.withHelp("OBJECT", KeyCommands::object));
+        verbs.add(
+                "MEMORY", -2, Group.READ, new KeySpec(2, 2, 1), SubcommandHelp.withHelp("MEMORY", KeyCommands::memory));
     }
 
-    /** {@return what TYPE says of a value} */
+    /** {@return the TYPE reply for a value} */
     static String type(@Nullable Value value) {
         return value == null ? "none" : name(value.type());
     }
@@ -90,12 +92,12 @@ final class KeyCommands {
         return type.name().toLowerCase(Locale.ROOT);
     }
 
-    private static void delete(Client client, Words words) {
+    private static void delete(RedisSession client, CommandArgs words) {
         if (words.count() == 2) {
-            client.change(new Command.Delete(client.key(words, 1)), COUNT_DONE);
+            client.execute(new Command.Delete(client.key(words, 1)), COUNT_DONE);
             return;
         }
-        client.changeEach(
+        client.executeEach(
                 words,
                 (all, namespace) -> {
                     List<Command> deletes = new ArrayList<>(all.count() - 1);
@@ -107,12 +109,12 @@ final class KeyCommands {
                 COUNT_DONE);
     }
 
-    private static void count(Client client, Words words) {
+    private static void count(RedisSession client, CommandArgs words) {
         if (words.count() == 2) {
             client.read(client.key(words, 1), (value, out) -> out.number(value == null ? 0 : 1));
         } else if (client.queue() != null) {
-            client.change(words, Versions::reads, COUNT_DONE);
-        } else if (!client.waits()) {
+            client.execute(words, KeyVersions::reads, COUNT_DONE);
+        } else if (!client.deferUntilIdle()) {
             client.await(
                     client.versions(words, client.consistency()),
                     (versions, out) -> out.number(versions.stream()
@@ -121,8 +123,8 @@ final class KeyCommands {
         }
     }
 
-    private static void rename(Client client, Words words, boolean replace) {
-        client.change(new Command.Copy(client.key(words, 1), client.key(words, 2), replace, true), (outcome, out) -> {
+    private static void rename(RedisSession client, CommandArgs words, boolean replace) {
+        client.execute(new Command.Copy(client.key(words, 1), client.key(words, 2), replace, true), (outcome, out) -> {
             StringCommands.check(outcome.result());
             if (outcome.result().status() == Status.ABSENT) {
                 throw new ReplyException("ERR no such key");
@@ -135,7 +137,7 @@ final class KeyCommands {
         });
     }
 
-    private static void copy(Client client, Words words) {
+    private static void copy(RedisSession client, CommandArgs words) {
         Namespace into = client.namespace();
         boolean replace = false;
         for (int i = 3; i < words.count(); i++) {
@@ -151,32 +153,33 @@ final class KeyCommands {
         copy(client, client.key(words, 1), words.key(2, into), into, replace, false);
     }
 
-    private static void move(Client client, Words words) {
+    private static void move(RedisSession client, CommandArgs words) {
         Namespace into = ConnectionCommands.namespace(words, 2);
         copy(client, client.key(words, 1), words.key(1, into), into, false, true);
     }
 
-    private static void copy(Client client, Key from, Key to, Namespace into, boolean replace, boolean move) {
+    private static void copy(
+            RedisSession client, NamespacedKey from, NamespacedKey to, Namespace into, boolean replace, boolean move) {
         client.check(Right.WRITE, into);
         if (from.equals(to)) {
             throw new ReplyException("ERR source and destination objects are the same");
         }
-        client.change(new Command.Copy(from, to, replace, move), (outcome, out) -> {
+        client.execute(new Command.Copy(from, to, replace, move), (outcome, out) -> {
             StringCommands.check(outcome.result());
             out.number(outcome.result().done() ? 1 : 0);
         });
     }
 
-    private static void expire(Verbs verbs, String name, TimeUnit unit, boolean isFromNow) {
+    private static void expire(RedisCommandTable verbs, String name, TimeUnit unit, boolean isFromNow) {
         String command = name.toLowerCase(Locale.ROOT);
-        verbs.add(name, -3, Group.WRITE, Keys.ONE, (client, words) -> {
+        verbs.add(name, -3, Group.WRITE, KeySpec.ONE, (client, words) -> {
             When when = when(words);
-            long expiry = Expiry.of(client, words, 2, unit, isFromNow, command);
-            client.change(new SetExpiry(client.key(words, 1), expiry, when), COUNT_DONE);
+            long expiry = ExpiryArguments.of(client, words, 2, unit, isFromNow, command);
+            client.execute(new SetExpiry(client.key(words, 1), expiry, when), COUNT_DONE);
         });
     }
 
-    private static When when(Words words) {
+    private static When when(CommandArgs words) {
         boolean none = false;
         boolean one = false;
         boolean later = false;
@@ -209,12 +212,12 @@ final class KeyCommands {
         return none ? When.HAS_NONE : one ? When.HAS_ONE : When.ALWAYS;
     }
 
-    private static void time(Verbs verbs, String name, ToLongBiFunction<Value, Long> time) {
+    private static void time(RedisCommandTable verbs, String name, ToLongBiFunction<Value, Long> time) {
         verbs.add(
                 name,
                 2,
                 Group.READ,
-                Keys.ONE,
+                KeySpec.ONE,
                 (client, words) -> client.read(
                         client.key(words, 1),
                         (value, out) -> out.number(
@@ -223,9 +226,9 @@ final class KeyCommands {
                                         : value.expiry() == Value.NEVER ? -1 : time.applyAsLong(value, client.now()))));
     }
 
-    private static void object(Client client, Words words) {
+    private static void object(RedisSession client, CommandArgs words) {
         if (words.count() != 3) {
-            throw Verbs.unknownSubcommand(words);
+            throw RedisCommandTable.unknownSubcommand(words);
         }
         Reply<Value> answer;
         if (words.is(1, "ENCODING")) {
@@ -239,12 +242,12 @@ final class KeyCommands {
                     + "Please note that when switching between policies at runtime LRU and LFU data will take some "
                     + "time to adjust.");
         } else {
-            throw Verbs.unknownSubcommand(words);
+            throw RedisCommandTable.unknownSubcommand(words);
         }
         readIfPresent(client, client.key(words, 2), answer);
     }
 
-    /** What Redis would say, which some programs look at to guess how much memory a value takes. */
+    /** Returns the encoding that Redis would report, from which some tools estimate memory use. */
     private static String encoding(Value value) {
         if (value.type() == Value.Type.HASH) {
             int count = 0;
@@ -252,26 +255,26 @@ final class KeyCommands {
             for (Hash.Cursor fields = Hash.of(value).fields(); fields.next(); count++) {
                 longest = Math.max(longest, Math.max(fields.nameLength(), fields.valueLength()));
             }
-            return count <= MOST_FIELDS_IN_LIST && longest <= LONGEST_IN_LIST ? "listpack" : "hashtable";
+            return count <= MAX_LISTPACK_ENTRIES && longest <= MAX_LISTPACK_VALUE ? "listpack" : "hashtable";
         }
-        if (!value.isLong() && Numbers.parseLong(value.bytes()) != null) {
+        if (!value.isChunked() && NumericValues.parseLong(value.bytes()) != null) {
             return "int";
         }
-        return value.length() <= MOST_EMBEDDED ? "embstr" : "raw";
+        return value.length() <= MAX_EMBSTR_LENGTH ? "embstr" : "raw";
     }
 
-    private static void memory(Client client, Words words) {
+    private static void memory(RedisSession client, CommandArgs words) {
         if (!words.is(1, "USAGE") || words.count() < 3) {
-            throw Verbs.unknownSubcommand(words);
+            throw RedisCommandTable.unknownSubcommand(words);
         }
         int keyLength = words.length(2);
         readIfPresent(client, client.key(words, 2), (value, out) -> out.number(keyLength + value.length()));
     }
 
-    private static void readIfPresent(Client client, Key key, Reply<Value> answer) {
-        client.read(key, (@Nullable Value value, Output out) -> {
+    private static void readIfPresent(RedisSession client, NamespacedKey key, Reply<Value> answer) {
+        client.read(key, (@Nullable Value value, RespOutput out) -> {
             if (value == null) {
-                out.nothing();
+                out.nil();
             } else {
                 answer.write(value, out);
             }

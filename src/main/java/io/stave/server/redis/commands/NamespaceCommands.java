@@ -1,24 +1,24 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.redis.Client;
-import io.stave.server.redis.Clients;
-import io.stave.server.redis.Clients.Place;
-import io.stave.server.redis.Results;
-import io.stave.server.redis.Verb.Group;
-import io.stave.server.redis.Verb.Keys;
-import io.stave.server.redis.Verbs;
+import io.stave.server.redis.RedisCommand.Group;
+import io.stave.server.redis.RedisCommand.KeySpec;
+import io.stave.server.redis.RedisCommandTable;
+import io.stave.server.redis.RedisSession;
+import io.stave.server.redis.ResultSizes;
+import io.stave.server.redis.SessionRegistry;
+import io.stave.server.redis.SessionRegistry.ScanPosition;
+import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.redis.resp.Glob;
-import io.stave.server.redis.resp.Output;
-import io.stave.server.redis.resp.Parser;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.server.redis.resp.Words;
+import io.stave.server.redis.resp.RespOutput;
+import io.stave.server.redis.resp.RespParser;
 import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
 import io.stave.server.util.Grant.Right;
-import io.stave.server.util.Memory.Share;
+import io.stave.server.util.MemoryBudget.Share;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -29,44 +29,44 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Commands about all keys of a namespace. They take a while, and the next command of the client waits for them. */
+/** Commands that operate on a whole namespace. They can be slow, and the client's next command waits for them. */
 final class NamespaceCommands {
 
-    private static final byte[] EVERYTHING = {'*'};
-    private static final int USUAL_COUNT = 10;
-    private static final int PAGE = 1_000;
+    private static final byte[] MATCH_ALL = {'*'};
+    private static final int DEFAULT_COUNT = 10;
+    private static final int PAGE_SIZE = 1_000;
 
-    /** More than that one call of SCAN does not look at, whatever is asked for. */
-    private static final int MOST_SCANNED = 10_000;
+    /** The most keys that one SCAN call examines, whatever COUNT says. */
+    private static final int MAX_SCAN_COUNT = 10_000;
 
-    /** More than that KEYS does not return. */
-    private static final long MOST_KEY_BYTES = HeapBudget.KEYS_REPLY.bytes();
+    /** The size limit of a KEYS reply. */
+    private static final long MAX_KEYS_REPLY_BYTES = HeapBudget.KEYS_REPLY.bytes();
 
     private static final int OVERHEAD = 32;
 
     private NamespaceCommands() {}
 
-    static void addTo(Verbs verbs) {
-        verbs.add("KEYS", 2, Group.READ_ALL, Keys.NONE, NamespaceCommands::keys);
-        verbs.add("SCAN", -2, Group.READ_ALL, Keys.NONE, NamespaceCommands::scan);
-        verbs.add("RANDOMKEY", 1, Group.READ_ALL, Keys.NONE, NamespaceCommands::random);
-        verbs.add("DBSIZE", 1, Group.READ_ALL, Keys.NONE, (client, words) -> {
-            if (!client.waits()) {
+    static void addTo(RedisCommandTable verbs) {
+        verbs.add("KEYS", 2, Group.READ_ALL, KeySpec.NONE, NamespaceCommands::keys);
+        verbs.add("SCAN", -2, Group.READ_ALL, KeySpec.NONE, NamespaceCommands::scan);
+        verbs.add("RANDOMKEY", 1, Group.READ_ALL, KeySpec.NONE, NamespaceCommands::random);
+        verbs.add("DBSIZE", 1, Group.READ_ALL, KeySpec.NONE, (client, words) -> {
+            if (!client.deferUntilIdle()) {
                 client.await(
                         client.service().count(client.namespace(), client.consistency()),
                         (count, out) -> out.number(count));
             }
         });
-        verbs.add("FLUSHDB", -1, Group.WRITE_ALL, Keys.NONE, (client, words) -> {
+        verbs.add("FLUSHDB", -1, Group.WRITE_ALL, KeySpec.NONE, (client, words) -> {
             checkFlush(words);
-            if (!client.waits()) {
+            if (!client.deferUntilIdle()) {
                 client.await(client.service().clear(client.namespace()), (count, out) -> out.ok());
             }
         });
-        verbs.add("FLUSHALL", -1, Group.SERVER, Keys.NONE, (client, words) -> {
+        verbs.add("FLUSHALL", -1, Group.SERVER, KeySpec.NONE, (client, words) -> {
             checkFlush(words);
             client.check(Right.ADMIN, null);
-            if (!client.waits()) {
+            if (!client.deferUntilIdle()) {
                 KeyValueService service = client.service();
                 client.await(
                         service.namespaces().thenCompose(all -> clear(service, all.iterator())),
@@ -75,7 +75,7 @@ final class NamespaceCommands {
         });
     }
 
-    private static void checkFlush(Words words) {
+    private static void checkFlush(CommandArgs words) {
         if (words.count() > 2 || words.count() == 2 && !words.is(1, "SYNC") && !words.is(1, "ASYNC")) {
             throw new ReplyException(ReplyException.SYNTAX);
         }
@@ -89,29 +89,29 @@ final class NamespaceCommands {
     }
 
     private static CompletableFuture<Page> list(
-            Client client, Namespace namespace, byte[] prefix, byte @Nullable [] after, int limit) {
+            RedisSession client, Namespace namespace, byte[] prefix, byte @Nullable [] after, int limit) {
         return client.service().list(namespace, prefix, after, limit, false, client.consistency());
     }
 
-    private static void keys(Client client, Words words) {
+    private static void keys(RedisSession client, CommandArgs words) {
         byte[] pattern = Glob.check(words.bytes(1));
-        if (client.waits()) {
+        if (client.deferUntilIdle()) {
             return;
         }
-        Found found = new Found(client.connection().share());
+        MatchedKeys found = new MatchedKeys(client.connection().share());
         client.await(collect(client, client.namespace(), pattern, null, found), (keys, out) -> {
             out.array(keys.size());
             keys.forEach(out::bulk);
         });
     }
 
-    /** Keys that match; they take memory while others are looked for. */
-    private static final class Found {
+    /** Accumulates matching keys, charging them to the connection's memory share. */
+    private static final class MatchedKeys {
         private final Share share;
         private final List<byte[]> keys = new ArrayList<>();
         private long bytes;
 
-        Found(Share share) {
+        MatchedKeys(Share share) {
             this.share = share;
         }
 
@@ -124,21 +124,21 @@ final class NamespaceCommands {
                     bytes += item.key().length + OVERHEAD;
                 }
             }
-            if (bytes > MOST_KEY_BYTES || !share.take(bytes - before)) {
-                share.give(before);
+            if (bytes > MAX_KEYS_REPLY_BYTES || !share.tryReserve(bytes - before)) {
+                share.release(before);
                 throw new ReplyException("ERR too many keys for one reply; use SCAN");
             }
         }
 
         List<byte[]> all() {
-            share.give(bytes); // the reply takes it again
+            share.release(bytes); // the reply reserves it again
             return keys;
         }
     }
 
     private static CompletableFuture<List<byte[]>> collect(
-            Client client, Namespace namespace, byte[] pattern, byte @Nullable [] after, Found found) {
-        return aside(client, list(client, namespace, Glob.prefix(pattern), after, PAGE), page -> {
+            RedisSession client, Namespace namespace, byte[] pattern, byte @Nullable [] after, MatchedKeys found) {
+        return filterOnWorker(client, list(client, namespace, Glob.prefix(pattern), after, PAGE_SIZE), page -> {
                     found.add(page, pattern);
                     return page;
                 })
@@ -147,23 +147,23 @@ final class NamespaceCommands {
                         : collect(client, namespace, pattern, page.next(), found));
     }
 
-    /** Has another thread look through a page, for that can take a while. It takes memory until then. */
-    private static CompletableFuture<Page> aside(
-            Client client, CompletableFuture<Page> list, UnaryOperator<Page> look) {
+    /** Filters a page on a worker thread, since matching can be slow. Reserves memory for the page meanwhile. */
+    private static CompletableFuture<Page> filterOnWorker(
+            RedisSession client, CompletableFuture<Page> list, UnaryOperator<Page> look) {
         Share share = client.connection().share();
         return list.thenCompose(page -> {
-            long bytes = Results.bytes(page);
-            if (!share.take(bytes)) {
-                throw new ReplyException(Parser.NO_MEMORY);
+            long bytes = ResultSizes.bytes(page);
+            if (!share.tryReserve(bytes)) {
+                throw new ReplyException(RespParser.NO_MEMORY);
             }
-            return client.work(() -> look.apply(page)).whenComplete((found, failure) -> share.give(bytes));
+            return client.offload(() -> look.apply(page)).whenComplete((found, failure) -> share.release(bytes));
         });
     }
 
-    private static void scan(Client client, Words words) {
+    private static void scan(RedisSession client, CommandArgs words) {
         long cursor = cursor(words.text(1));
-        byte[] match = EVERYTHING;
-        long count = USUAL_COUNT;
+        byte[] match = MATCH_ALL;
+        long count = DEFAULT_COUNT;
         String type = null;
         for (int i = 2; i < words.count(); i += 2) {
             if (i + 1 == words.count()) {
@@ -181,14 +181,14 @@ final class NamespaceCommands {
         if (count < 1) {
             throw new ReplyException(ReplyException.SYNTAX);
         }
-        if (client.waits()) {
+        if (client.deferUntilIdle()) {
             return;
         }
-        Clients clients = client.clients();
+        SessionRegistry clients = client.clients();
         Namespace namespace = client.namespace();
-        Place place = cursor == 0 ? null : clients.place(cursor);
+        ScanPosition place = cursor == 0 ? null : clients.position(cursor);
         if (cursor != 0 && (place == null || !place.namespace().equals(namespace))) {
-            throw new ReplyException("ERR invalid cursor: this scan is over or too old; begin again at 0");
+            throw new ReplyException("ERR invalid cursor: the scan has finished or expired; restart from 0");
         }
         if (type != null && !KeyCommands.TYPES.contains(type)) {
             client.reply((nothing, out) -> write(0, List.of(), out));
@@ -198,20 +198,23 @@ final class NamespaceCommands {
         byte[] after = place == null ? null : place.after();
         byte[] prefix = Glob.prefix(pattern);
         if (after != null && !startsWith(after, prefix)) {
-            // The pattern is another one than at the last call.
+            // The pattern has changed since the previous call.
             prefix = new byte[0];
         }
-        int limit = (int) Math.min(count, MOST_SCANNED);
+        int limit = (int) Math.min(count, MAX_SCAN_COUNT);
         String wanted = type;
         client.await(
-                aside(
+                filterOnWorker(
                         client,
-                        // Only the values tell of which type they are.
+                        // Filtering by type requires the values.
                         client.service().list(namespace, prefix, after, limit, wanted != null, client.consistency()),
                         page -> matching(page, new Glob(pattern), wanted)),
                 (page, out) -> {
                     byte[] next = page.next();
-                    write(next == null ? 0 : clients.cursor(new Place(namespace, next, cursor)), page.items(), out);
+                    write(
+                            next == null ? 0 : clients.cursor(new ScanPosition(namespace, next, cursor)),
+                            page.items(),
+                            out);
                 });
     }
 
@@ -228,7 +231,7 @@ final class NamespaceCommands {
         return text.length >= prefix.length && Arrays.equals(text, 0, prefix.length, prefix, 0, prefix.length);
     }
 
-    private static void write(long cursor, List<Item> keys, Output out) {
+    private static void write(long cursor, List<Item> keys, RespOutput out) {
         out.array(2);
         out.bulk(Long.toString(cursor));
         out.array(keys.size());
@@ -243,23 +246,23 @@ final class NamespaceCommands {
         }
     }
 
-    /** Takes one of the next keys, and goes on behind them the next time, so that each has its turn. */
-    private static void random(Client client, Words words) {
-        if (client.waits()) {
+    /** Picks a random key from the next page, advancing on each call so that every key can be chosen. */
+    private static void random(RedisSession client, CommandArgs words) {
+        if (client.deferUntilIdle()) {
             return;
         }
         Namespace namespace = client.namespace();
         byte[] after = client.clients().lastRandom(namespace);
         client.await(
-                list(client, namespace, new byte[0], after, PAGE)
+                list(client, namespace, new byte[0], after, PAGE_SIZE)
                         .thenCompose(page -> page.items().isEmpty() && after != null
-                                ? list(client, namespace, new byte[0], null, PAGE)
+                                ? list(client, namespace, new byte[0], null, PAGE_SIZE)
                                 : CompletableFuture.completedFuture(page)),
                 (page, out) -> {
                     client.clients().lastRandom(namespace, page.next());
                     List<Item> items = page.items();
                     if (items.isEmpty()) {
-                        out.nothing();
+                        out.nil();
                     } else {
                         out.bulk(items.get(ThreadLocalRandom.current().nextInt(items.size()))
                                 .key());

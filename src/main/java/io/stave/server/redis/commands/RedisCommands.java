@@ -1,24 +1,24 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.metrics.Requests;
-import io.stave.server.redis.Verbs;
-import io.stave.server.redis.channels.Channels;
+import io.stave.server.metrics.RequestMetrics;
+import io.stave.server.redis.RedisCommandTable;
+import io.stave.server.redis.channels.PubSubBroker;
 import io.stave.server.redis.scripts.ScriptCommands;
-import io.stave.server.redis.scripts.Scripts;
+import io.stave.server.redis.scripts.ScriptEngine;
 
-/** All commands there are. */
+/** Builds the table of all supported Redis commands. */
 public final class RedisCommands {
 
     private RedisCommands() {}
 
-    /** {@return the commands, each with its own figures among those of all requests} */
-    public static Verbs all(Requests requests) {
-        return all(requests, new Scripts(), new Channels());
+    /** {@return the command table, with per-command metrics registered in {@code requests}} */
+    public static RedisCommandTable all(RequestMetrics requests) {
+        return all(requests, new ScriptEngine(), new PubSubBroker());
     }
 
-    /** Likewise, with the scripts and channels of this node. */
-    public static Verbs all(Requests requests, Scripts scripts, Channels channels) {
-        Verbs verbs = new Verbs(requests);
+    /** Returns the command table, using this node's script engine and pub/sub broker. */
+    public static RedisCommandTable all(RequestMetrics requests, ScriptEngine scripts, PubSubBroker channels) {
+        RedisCommandTable verbs = new RedisCommandTable(requests);
         StringCommands.addTo(verbs);
         HashCommands.addTo(verbs);
         KeyCommands.addTo(verbs);

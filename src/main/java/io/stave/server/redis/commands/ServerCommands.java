@@ -1,18 +1,18 @@
 package io.stave.server.redis.commands;
 
-import io.stave.server.redis.Client;
-import io.stave.server.redis.Verb;
-import io.stave.server.redis.Verb.Group;
-import io.stave.server.redis.Verb.Keys;
-import io.stave.server.redis.Verbs;
-import io.stave.server.redis.channels.Channels;
-import io.stave.server.redis.channels.KeyEvents;
+import io.stave.server.redis.RedisCommand;
+import io.stave.server.redis.RedisCommand.Group;
+import io.stave.server.redis.RedisCommand.KeySpec;
+import io.stave.server.redis.RedisCommandTable;
+import io.stave.server.redis.RedisSession;
+import io.stave.server.redis.channels.KeyspaceNotifier;
+import io.stave.server.redis.channels.PubSubBroker;
+import io.stave.server.redis.resp.CommandArgs;
 import io.stave.server.redis.resp.Glob;
-import io.stave.server.redis.resp.Output;
-import io.stave.server.redis.resp.Parser;
 import io.stave.server.redis.resp.Reply;
 import io.stave.server.redis.resp.ReplyException;
-import io.stave.server.redis.resp.Words;
+import io.stave.server.redis.resp.RespOutput;
+import io.stave.server.redis.resp.RespParser;
 import io.stave.server.util.Grant.Right;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -23,12 +23,12 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Commands about the server: what clients and tools ask to find out what they speak to. */
+/** Server introspection commands, which clients and tools use to discover its capabilities. */
 final class ServerCommands {
 
     /**
-     * Settings of Redis that tools look at, as far as they say something true of this server; the one about lists, of
-     * which there are none, is looked at by Redis's own tests.
+     * Redis settings that tools query, with values that describe this server. Lists are not supported, but Redis's own
+     * test suite reads the list setting.
      */
     private static final Map<String, String> SETTINGS = Map.of(
             "appendonly", "yes",
@@ -37,13 +37,10 @@ final class ServerCommands {
             "list-max-listpack-size", "-1",
             "maxmemory", "0",
             "maxmemory-policy", "noeviction",
-            "proto-max-bulk-len", Integer.toString(Parser.MAX_LENGTH),
+            "proto-max-bulk-len", Integer.toString(RespParser.MAX_LENGTH),
             "save", "");
 
-    /**
-     * Settings about how Redis holds a hash in memory, with what it has by default. Any change is fine, and of no
-     * effect.
-     */
+    /** Redis's hash encoding settings, with their defaults. Changes are accepted and ignored. */
     private static final Map<String, String> HASH_SETTINGS = Map.of(
             "hash-max-listpack-entries", "512",
             "hash-max-listpack-value", "64",
@@ -57,8 +54,8 @@ final class ServerCommands {
     private static final Reply<@Nullable Void> ZERO = (nothing, out) -> out.number(0);
     private static final Reply<@Nullable Void> EMPTY = (nothing, out) -> out.array(0);
 
-    /** There are no functions, and slow requests are in the log: that is easily told, and cleared. */
-    private static final Map<String, Reply<@Nullable Void>> NOTHING = Map.of(
+    /** Fixed replies: functions are not supported, and slow requests go to the server log. */
+    private static final Map<String, Reply<@Nullable Void>> STUB_REPLIES = Map.of(
             "FUNCTION FLUSH", OK,
             "FUNCTION LIST", EMPTY,
             "LATENCY LATEST", EMPTY,
@@ -70,43 +67,45 @@ final class ServerCommands {
 
     private ServerCommands() {}
 
-    static void addTo(Verbs verbs, Channels channels) {
-        verbs.add("INFO", -1, Group.SERVER, Keys.NONE, (client, words) -> Info.run(client, words, channels));
+    static void addTo(RedisCommandTable verbs, PubSubBroker channels) {
+        verbs.add("INFO", -1, Group.SERVER, KeySpec.NONE, (client, words) -> RedisInfo.run(client, words, channels));
         verbs.add(
                 "CONFIG",
                 -2,
                 Group.CONNECTION,
-                Keys.NONE,
-                Help.beside("CONFIG", (client, words) -> config(client, words, channels.events())));
-        verbs.add("COMMAND", -1, Group.SERVER, Keys.NONE, Help.beside("COMMAND", ServerCommands::command));
+                KeySpec.NONE,
+                SubcommandHelp.withHelp("CONFIG", (client, words) -> config(client, words, channels.events())));
+        verbs.add(
+                "COMMAND", -1, Group.SERVER, KeySpec.NONE, SubcommandHelp.withHelp("COMMAND", ServerCommands::command));
         verbs.add(
                 "ROLE",
                 1,
                 Group.CONNECTION,
-                Keys.NONE,
+                KeySpec.NONE,
                 (client, words) -> client.reply((nothing, out) -> {
                     out.array(3);
                     out.bulk(ConnectionCommands.ROLE);
                     out.number(0);
                     out.array(0);
                 }));
-        verbs.add("DEBUG", -2, Group.SERVER, Keys.NONE, (client, words) -> {
+        verbs.add("DEBUG", -2, Group.SERVER, KeySpec.NONE, (client, words) -> {
             throw new ReplyException("ERR DEBUG command not allowed.");
         });
         for (String name : new String[] {"FUNCTION", "LATENCY", "SLOWLOG"}) {
-            verbs.add(name, -2, Group.SERVER, Keys.NONE, Help.beside(name, ServerCommands::tellNothing));
+            verbs.add(
+                    name, -2, Group.SERVER, KeySpec.NONE, SubcommandHelp.withHelp(name, ServerCommands::replyWithStub));
         }
     }
 
-    private static void tellNothing(Client client, Words words) {
-        Reply<@Nullable Void> answer = NOTHING.get((words.text(0) + " " + words.text(1)).toUpperCase(Locale.ROOT));
+    private static void replyWithStub(RedisSession client, CommandArgs words) {
+        Reply<@Nullable Void> answer = STUB_REPLIES.get((words.text(0) + " " + words.text(1)).toUpperCase(Locale.ROOT));
         if (answer == null) {
-            throw Verbs.unknownSubcommand(words);
+            throw RedisCommandTable.unknownSubcommand(words);
         }
         client.reply(answer);
     }
 
-    private static void config(Client client, Words words, KeyEvents events) {
+    private static void config(RedisSession client, CommandArgs words, KeyspaceNotifier events) {
         int count = words.count();
         if (words.is(1, "GET") && count > 2) {
             List<Glob> patterns = new ArrayList<>();
@@ -131,11 +130,11 @@ final class ServerCommands {
         } else if (words.is(1, "RESETSTAT") && count == 2) {
             client.reply((nothing, out) -> out.ok());
         } else {
-            throw Verbs.unknownSubcommand(words);
+            throw RedisCommandTable.unknownSubcommand(words);
         }
     }
 
-    private static void set(Client client, Words words, KeyEvents events) {
+    private static void set(RedisSession client, CommandArgs words, KeyspaceNotifier events) {
         String wanted = null;
         for (int i = 2; i < words.count(); i += 2) {
             String name = words.text(i).toLowerCase(Locale.ROOT);
@@ -153,26 +152,26 @@ final class ServerCommands {
                 }
             }
         }
-        // Otherwise it is written though it is so already: the last try may have failed.
+        // Outside a transaction, store the value even if it is unchanged: the previous attempt may have failed.
         if (wanted == null || client.queue() != null && wanted.equals(events.setting())) {
             client.reply((nothing, out) -> out.ok());
         } else if (client.queue() != null) {
             throw new ReplyException("ERR " + KEY_EVENTS + " cannot be changed in a transaction or script");
-        } else if (!client.waits()) {
+        } else if (!client.deferUntilIdle()) {
             client.await(events.change(wanted), (done, out) -> out.ok());
         }
     }
 
-    private static void command(Client client, Words words) {
-        List<Verb> all = client.verbs().all();
+    private static void command(RedisSession client, CommandArgs words) {
+        List<RedisCommand> all = client.verbs().all();
         if (words.count() == 1 || words.is(1, "INFO")) {
-            List<@Nullable Verb> named = named(client, words);
+            List<@Nullable RedisCommand> named = named(client, words);
             client.reply((nothing, out) -> {
                 out.array(named.size());
                 named.forEach(verb -> describe(verb, out));
             });
         } else if (words.is(1, "DOCS")) {
-            List<@Nullable Verb> named = named(client, words);
+            List<@Nullable RedisCommand> named = named(client, words);
             client.reply((nothing, out) -> document(named, out));
         } else if (words.is(1, "COUNT") && words.count() == 2) {
             client.reply((nothing, out) -> out.number(all.size()));
@@ -188,26 +187,26 @@ final class ServerCommands {
                 keys.forEach(out::bulk);
             });
         } else {
-            throw Verbs.unknownSubcommand(words);
+            throw RedisCommandTable.unknownSubcommand(words);
         }
     }
 
-    /** The commands that are named from the third word on; all if there is none. A null is one that there is not. */
-    private static List<@Nullable Verb> named(Client client, Words words) {
+    /** Returns the commands named after the subcommand, or all if none is named. Unknown names yield null. */
+    private static List<@Nullable RedisCommand> named(RedisSession client, CommandArgs words) {
         if (words.count() <= 2) {
             return new ArrayList<>(client.verbs().all());
         }
-        List<@Nullable Verb> named = new ArrayList<>();
+        List<@Nullable RedisCommand> named = new ArrayList<>();
         for (int i = 2; i < words.count(); i++) {
-            Verb verb = client.verbs().find(words, i);
+            RedisCommand verb = client.verbs().find(words, i);
             named.add(verb == client.verbs().unknown() ? null : verb);
         }
         return named;
     }
 
-    private static void describe(@Nullable Verb verb, Output out) {
+    private static void describe(@Nullable RedisCommand verb, RespOutput out) {
         if (verb == null) {
-            out.noArray();
+            out.nilArray();
             return;
         }
         out.array(10);
@@ -219,34 +218,34 @@ final class ServerCommands {
                     case READ, READ_ALL -> "readonly";
                     case WRITE, WRITE_ALL -> "write";
                     case PUBLISH, SUBSCRIBE -> "pubsub";
-                    case STRANGERS -> "no_auth";
+                    case NO_AUTH -> "no_auth";
                     case SCRIPT, CONNECTION, SERVER, TRANSACTION -> "noscript";
                 });
         out.number(verb.keys.first());
         out.number(verb.keys.last());
         out.number(verb.keys.step());
-        // Categories of rights, hints, other descriptions of the keys, and commands below this one.
+        // ACL categories, tips, key specifications and subcommands.
         out.set(0);
         out.set(0);
         out.set(0);
         out.array(0);
     }
 
-    private static void document(List<@Nullable Verb> named, Output out) {
+    private static void document(List<@Nullable RedisCommand> named, RespOutput out) {
         out.map((int) named.stream().filter(Objects::nonNull).count());
-        for (Verb verb : named) {
+        for (RedisCommand verb : named) {
             if (verb != null) {
                 out.bulk(verb.lowerCase());
                 out.map(2);
                 out.bulk("summary");
-                out.bulk("As in Redis; the manual tells what differs.");
+                out.bulk("As in Redis; see the Stave documentation for differences.");
                 out.bulk("group");
-                out.bulk(verb.isAboutKeys() ? "generic" : "server");
+                out.bulk(verb.accessesNamespace() ? "generic" : "server");
             }
         }
     }
 
-    private static List<byte[]> keys(Verb verb, Words words) {
+    private static List<byte[]> keys(RedisCommand verb, CommandArgs words) {
         int count = words.count() - 2;
         if (verb.arity < 0 ? count < -verb.arity : count != verb.arity) {
             throw new ReplyException("ERR Invalid number of arguments specified for command");

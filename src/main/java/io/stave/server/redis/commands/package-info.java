@@ -1,4 +1,4 @@
-/** The commands of Redis that the server knows, by what they are about. */
+/** The Redis command implementations, grouped by topic. */
 @NullMarked
 package io.stave.server.redis.commands;
 

@@ -1,6 +1,6 @@
 package io.stave.server.redis.lua;
 
-/** What can be done with two numbers. */
+/** The binary arithmetic operators and their metamethod names. */
 enum Arithmetic {
     ADD("+", "__add"),
     SUBTRACT("-", "__sub"),

@@ -1,6 +1,6 @@
 package io.stave.server.redis.lua;
 
-/** A local variable that functions inside of its own one use too. */
+/** The box that holds a local variable captured by a closure (an upvalue). */
 final class Cell {
     Object value;
 

@@ -4,18 +4,18 @@ import static io.stave.server.redis.lua.Nil.NIL;
 
 import java.util.Arrays;
 
-/** A function of a script, with the variables of the functions around it. */
-final class Closure extends Function {
+/** A Lua function together with its upvalues. */
+final class Closure extends LuaFunction {
 
-    private final FunctionCode code;
-    final Cell[] outer;
+    private final FunctionPrototype code;
+    final Cell[] upvalues;
 
-    /** The last measurement of memory that has counted it, see {@link Memory}. */
+    /** The id of the last memory measurement that counted this object; see {@link LuaMemoryMeter}. */
     int measured;
 
-    Closure(FunctionCode code, Cell[] outer) {
+    Closure(FunctionPrototype code, Cell[] outer) {
         this.code = code;
-        this.outer = outer;
+        this.upvalues = outer;
     }
 
     String source() {
@@ -26,16 +26,16 @@ final class Closure extends Function {
         return code.line;
     }
 
-    void measure(Memory memory) {
+    void measure(LuaMemoryMeter memory) {
         memory.add(code);
-        for (Cell cell : outer) {
+        for (Cell cell : upvalues) {
             memory.add(cell);
         }
     }
 
     @Override
-    public Object[] call(Run run, Object[] arguments) {
-        Frame frame = frame(run, arguments);
+    public Object[] call(LuaState run, Object[] arguments) {
+        CallFrame frame = frame(run, arguments);
         run.top = frame;
         Object ended = code.body.run(frame);
         while (ended == Statement.TAIL_CALL) {
@@ -49,26 +49,26 @@ final class Closure extends Function {
             run.top = frame;
             ended = next.code.body.run(frame);
         }
-        return ended == null ? NOTHING : (Object[]) ended;
+        return ended == null ? NO_VALUES : (Object[]) ended;
     }
 
-    private static Table table(Object[] arguments) {
-        Table table = Table.of(arguments.clone());
+    private static LuaTable table(Object[] arguments) {
+        LuaTable table = LuaTable.of(arguments.clone());
         table.set("n", (double) arguments.length);
         return table;
     }
 
-    private Frame frame(Run run, Object[] arguments) {
+    private CallFrame frame(LuaState run, Object[] arguments) {
         run.allocate(Integer.BYTES * ((long) code.locals + arguments.length));
         int count = code.parameters.length;
-        boolean takesMore = code.takesMore && arguments.length > count;
-        Frame frame = new Frame(
-                run, this, code.locals, takesMore ? Arrays.copyOfRange(arguments, count, arguments.length) : NOTHING);
+        boolean takesMore = code.isVararg && arguments.length > count;
+        CallFrame frame = new CallFrame(
+                run, this, code.locals, takesMore ? Arrays.copyOfRange(arguments, count, arguments.length) : NO_VALUES);
         for (int i = 0; i < count; i++) {
-            code.parameters[i].begin(frame, i < arguments.length ? arguments[i] : NIL);
+            code.parameters[i].declare(frame, i < arguments.length ? arguments[i] : NIL);
         }
         if (code.argumentTable != null) {
-            code.argumentTable.begin(frame, code.usesMore ? NIL : table(frame.more));
+            code.argumentTable.declare(frame, code.usesVarargs ? NIL : table(frame.varargs));
         }
         return frame;
     }

@@ -6,77 +6,78 @@ import io.stave.server.runtime.DaemonThreads;
 import java.util.concurrent.SynchronousQueue;
 import org.jspecify.annotations.Nullable;
 
-/** A function that stops in between and goes on later. It has a thread of its own, which works while others wait. */
+/** A Lua coroutine. Each runs on its own thread, and only one thread of a script runs at a time. */
 public final class Coroutine {
 
-    /** So many may have begun, and not ended. */
-    private static final int MOST = 16;
+    /** The maximum number of coroutines that have started but not finished. */
+    private static final int MAX_ACTIVE = 16;
 
     /** Approximate heap size of a coroutine that has not started; no library function returns a larger handle. */
     static final int BYTES = 256;
 
     private static final Object[] END = {};
 
-    /** What the other side is told: values, or how it has ended. */
+    /** What a coroutine passes to its resumer: yielded values, final results or a failure. */
     private record Message(Object[] values, @Nullable RuntimeException failure, boolean isOver) {}
 
-    private final Run run;
-    private final Function function;
+    private final LuaState run;
+    private final LuaFunction function;
     private final SynchronousQueue<Object[]> in = new SynchronousQueue<>();
     private final SynchronousQueue<Message> out = new SynchronousQueue<>();
     private String status = "suspended";
     private boolean begun;
-    private @Nullable Frame top;
+    private @Nullable CallFrame top;
 
     /** The frame that waits for this coroutine, kept here so that it is measured. */
-    private @Nullable Frame resumer;
+    private @Nullable CallFrame resumer;
 
     /** The library call that waits: the resumer's while this coroutine runs, its own while it is suspended. */
     @SuppressWarnings("UnusedVariable") // Read by reflection when memory is measured.
     private @Nullable NativeCall waiting;
 
-    private Coroutine(Run run, Function function) {
+    private Coroutine(LuaState run, LuaFunction function) {
         this.run = run;
         this.function = function;
     }
 
-    /** {@return the library {@code coroutine}} */
-    public static Table library() {
-        Table library = new Table();
-        Function.add(library, "create", (run, with) -> Function.values(new Coroutine(run, with.function(1))));
-        Function.add(library, "resume", (run, with) -> {
+    /** {@return the {@code coroutine} library} */
+    public static LuaTable library() {
+        LuaTable library = new LuaTable();
+        LuaFunction.add(library, "create", (run, with) -> LuaFunction.values(new Coroutine(run, with.function(1))));
+        LuaFunction.add(library, "resume", (run, with) -> {
             try {
-                return Function.prepend(true, of(with).resume(with.from(2)));
+                return LuaFunction.prepend(true, of(with).resume(with.from(2)));
             } catch (LuaError e) {
                 return new Object[] {false, e.value()};
             }
         });
-        Function.add(library, "wrap", (run, with) -> {
+        LuaFunction.add(library, "wrap", (run, with) -> {
             Coroutine coroutine = new Coroutine(run, with.function(1));
-            return Function.values(new Function() {
+            return LuaFunction.values(new LuaFunction() {
                 @Override
-                public Object[] call(Run unused, Object[] arguments) {
+                public Object[] call(LuaState unused, Object[] arguments) {
                     return coroutine.resume(arguments);
                 }
             });
         });
-        Function.add(library, "yield", (run, with) -> {
+        LuaFunction.add(library, "yield", (run, with) -> {
             Coroutine current = run.coroutine;
             if (current == null) {
                 throw run.error("attempt to yield across metamethod/C-call boundary");
             }
             return current.yield(with.all());
         });
-        Function.add(library, "status", (run, with) -> Function.values(LuaString.of(of(with).status)));
-        Function.add(library, "running", (run, with) -> Function.values(run.coroutine == null ? NIL : run.coroutine));
+        LuaFunction.add(library, "status", (run, with) -> LuaFunction.values(LuaString.of(of(with).status)));
+        LuaFunction.add(
+                library, "running", (run, with) -> LuaFunction.values(run.coroutine == null ? NIL : run.coroutine));
         return library;
     }
 
-    private static Coroutine of(Arguments with) {
+    private static Coroutine of(LuaArguments with) {
         if (with.get(1) instanceof Coroutine coroutine) {
             return coroutine;
         }
-        throw with.wrong(1, "coroutine expected");
+        throw with.badArgument(1, "coroutine expected");
     }
 
     private Object[] resume(Object[] arguments) {
@@ -123,13 +124,13 @@ public final class Coroutine {
     }
 
     private void begin(Object[] arguments) {
-        if (run.coroutines() >= MOST) {
+        if (run.coroutines() >= MAX_ACTIVE) {
             status = "suspended";
-            throw run.error("more than " + MOST + " coroutines have begun, and not ended");
+            throw run.error("more than " + MAX_ACTIVE + " coroutines are active");
         }
         begun = true;
         run.add(this);
-        DaemonThreads.create("stave-script-coroutine", Run.STACK_BYTES, () -> work(arguments))
+        DaemonThreads.create("stave-script-coroutine", LuaState.STACK_BYTES, () -> work(arguments))
                 .start();
     }
 
@@ -148,7 +149,7 @@ public final class Coroutine {
             try {
                 out.put(last);
             } catch (InterruptedException e) {
-                Thread.currentThread().interrupt(); // nobody waits any more
+                Thread.currentThread().interrupt(); // the resumer is no longer waiting
             }
         }
     }
@@ -173,7 +174,7 @@ public final class Coroutine {
         return next;
     }
 
-    /** The script has ended, and will not go on with this. */
+    /** Terminates a suspended coroutine's thread when the script ends. */
     void end() {
         try {
             in.put(END);
@@ -182,7 +183,7 @@ public final class Coroutine {
         }
     }
 
-    /** Nobody will resume it. */
+    /** Unwinds a coroutine that will never be resumed. */
     private static final class Abandoned extends RuntimeException {
         private static final long serialVersionUID = 1;
 

@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** A part of a script that has a value. */
+/** An expression node of the syntax tree, which evaluates itself. */
 abstract class Expression {
 
     final int line;
@@ -15,15 +15,15 @@ abstract class Expression {
         this.line = line;
     }
 
-    abstract Object value(Frame frame);
+    abstract Object value(CallFrame frame);
 
-    /** All values, where it is the last one of several. */
-    Object[] values(Frame frame) {
-        return Function.values(value(frame));
+    /** Returns all of its values, as used when it comes last in an expression list. */
+    Object[] values(CallFrame frame) {
+        return LuaFunction.values(value(frame));
     }
 
-    /** Whether there may be any number of them. */
-    boolean hasMany() {
+    /** Returns whether it can yield any number of values. */
+    boolean isMultiValued() {
         return false;
     }
 
@@ -31,19 +31,19 @@ abstract class Expression {
         return false;
     }
 
-    /** What messages call it, with a space behind; empty if it has no name. */
+    /** Returns its description for error messages, with a trailing space; empty if it has no name. */
     String name() {
         return "";
     }
 
-    /** The values of several, the last of which may have any number. */
-    static Object[] values(Frame frame, Expression[] all) {
+    /** Evaluates an expression list. Only the last expression can contribute several values. */
+    static Object[] values(CallFrame frame, Expression[] all) {
         int count = all.length;
         if (count == 0) {
-            return Function.NOTHING;
+            return LuaFunction.NO_VALUES;
         }
         frame.run.allocate((long) Integer.BYTES * count);
-        if (!all[count - 1].hasMany()) {
+        if (!all[count - 1].isMultiValued()) {
             Object[] values = new Object[count];
             frame.hold(values);
             for (int i = 0; i < count; i++) {
@@ -76,7 +76,7 @@ abstract class Expression {
         }
 
         @Override
-        Object value(Frame frame) {
+        Object value(CallFrame frame) {
             return value;
         }
 
@@ -86,44 +86,44 @@ abstract class Expression {
         }
     }
 
-    /** {@code ...} */
-    static final class More extends Expression {
-        More(int line) {
+    /** The vararg expression, {@code ...}. */
+    static final class Varargs extends Expression {
+        Varargs(int line) {
             super(line);
         }
 
         @Override
-        Object value(Frame frame) {
-            return Operators.first(frame.more);
+        Object value(CallFrame frame) {
+            return Operators.first(frame.varargs);
         }
 
         @Override
-        Object[] values(Frame frame) {
-            return frame.more.clone();
+        Object[] values(CallFrame frame) {
+            return frame.varargs.clone();
         }
 
         @Override
-        boolean hasMany() {
+        boolean isMultiValued() {
             return true;
         }
     }
 
-    /** What stands in parentheses has one value. */
-    static final class Single extends Expression {
+    /** A parenthesized expression, which is truncated to one value. */
+    static final class Parenthesized extends Expression {
         private final Expression inner;
 
-        Single(int line, Expression inner) {
+        Parenthesized(int line, Expression inner) {
             super(line);
             this.inner = inner;
         }
 
         @Override
-        Object value(Frame frame) {
+        Object value(CallFrame frame) {
             return inner.value(frame);
         }
     }
 
-    /** Something that can be assigned to. */
+    /** An expression that can be the target of an assignment. */
     abstract static class Assignable extends Expression {
         Assignable(int line) {
             super(line);
@@ -134,7 +134,7 @@ abstract class Expression {
             return true;
         }
 
-        abstract void set(Frame frame, Object value);
+        abstract void set(CallFrame frame, Object value);
     }
 
     static final class Variable extends Assignable {
@@ -146,12 +146,12 @@ abstract class Expression {
         }
 
         @Override
-        Object value(Frame frame) {
+        Object value(CallFrame frame) {
             return local.get(frame);
         }
 
         @Override
-        void set(Frame frame, Object value) {
+        void set(CallFrame frame, Object value) {
             local.set(frame, value);
         }
 
@@ -161,25 +161,25 @@ abstract class Expression {
         }
     }
 
-    /** A local variable of a function around this one. */
-    static final class OuterVariable extends Assignable {
+    /** A local variable of an enclosing function. */
+    static final class Upvalue extends Assignable {
         private final String name;
         private final int index;
 
-        OuterVariable(int line, String name, int index) {
+        Upvalue(int line, String name, int index) {
             super(line);
             this.name = name;
             this.index = index;
         }
 
         @Override
-        Object value(Frame frame) {
-            return frame.function.outer[index].value;
+        Object value(CallFrame frame) {
+            return frame.function.upvalues[index].value;
         }
 
         @Override
-        void set(Frame frame, Object value) {
-            frame.function.outer[index].value = value;
+        void set(CallFrame frame, Object value) {
+            frame.function.upvalues[index].value = value;
         }
 
         @Override
@@ -197,8 +197,8 @@ abstract class Expression {
         }
 
         @Override
-        Object value(Frame frame) {
-            Table environment = frame.run.globals();
+        Object value(CallFrame frame) {
+            LuaTable environment = frame.run.globals();
             Object value = environment.get(name);
             if (value != NIL) {
                 return value;
@@ -208,7 +208,7 @@ abstract class Expression {
         }
 
         @Override
-        void set(Frame frame, Object value) {
+        void set(CallFrame frame, Object value) {
             frame.line = line;
             Operators.setIndex(frame.run, frame.run.globals(), name, value, "");
         }
@@ -230,12 +230,12 @@ abstract class Expression {
         }
 
         @Override
-        Object value(Frame frame) {
+        Object value(CallFrame frame) {
             Object table = of.value(frame);
             frame.hold(table);
             Object wanted = key.value(frame);
             frame.drop();
-            if (table instanceof Table found) {
+            if (table instanceof LuaTable found) {
                 Object value = found.get(wanted);
                 if (value != NIL || found.metatable() == null) {
                     return value;
@@ -246,11 +246,11 @@ abstract class Expression {
         }
 
         @Override
-        void set(Frame frame, Object value) {
+        void set(CallFrame frame, Object value) {
             set(frame, of.value(frame), key.value(frame), value);
         }
 
-        void set(Frame frame, Object table, Object at, Object value) {
+        void set(CallFrame frame, Object table, Object at, Object value) {
             frame.line = line;
             Operators.setIndex(frame.run, table, at, value, of.name());
         }
@@ -274,20 +274,20 @@ abstract class Expression {
         }
 
         @Override
-        boolean hasMany() {
+        boolean isMultiValued() {
             return true;
         }
 
         @Override
-        Object value(Frame frame) {
+        Object value(CallFrame frame) {
             return Operators.first(values(frame));
         }
 
         @Override
-        Object[] values(Frame frame) {
+        Object[] values(CallFrame frame) {
             Object called = prepare(frame);
             Object[] with = frame.arguments;
-            frame.arguments = Function.NOTHING;
+            frame.arguments = LuaFunction.NO_VALUES;
             frame.hold(called);
             frame.hold(with);
             Object[] results = frame.run.call(called, with);
@@ -296,8 +296,8 @@ abstract class Expression {
             return results;
         }
 
-        /** Finds out what is to be called, and with which arguments, which the frame then has. */
-        Object prepare(Frame frame) {
+        /** Evaluates the callee and returns it, leaving the evaluated arguments in the frame. */
+        Object prepare(CallFrame frame) {
             Object called = function.value(frame);
             frame.hold(called);
             Object[] with;
@@ -308,12 +308,12 @@ abstract class Expression {
                 Object self = called;
                 called = Operators.index(frame.run, self, method, function.name());
                 frame.hold(called);
-                with = Function.prepend(self, values(frame, arguments));
+                with = LuaFunction.prepend(self, values(frame, arguments));
                 frame.drop();
             }
             frame.drop();
             frame.line = line;
-            if (!(called instanceof Function) && Operators.metamethod(called, Operators.CALL) == NIL) {
+            if (!(called instanceof LuaFunction) && Operators.metamethod(called, Operators.CALL) == NIL) {
                 String name = method == null ? function.name() : "method '" + method + "' ";
                 throw frame.run.error("attempt to call " + Operators.describe(name, called));
             }
@@ -323,23 +323,23 @@ abstract class Expression {
     }
 
     static final class NewFunction extends Expression {
-        private final FunctionCode code;
+        private final FunctionPrototype code;
 
-        NewFunction(int line, FunctionCode code) {
+        NewFunction(int line, FunctionPrototype code) {
             super(line);
             this.code = code;
         }
 
         @Override
-        Object value(Frame frame) {
-            frame.run.allocate(Table.OVERHEAD);
-            return code.in(frame);
+        Object value(CallFrame frame) {
+            frame.run.allocate(LuaTable.OVERHEAD);
+            return code.instantiate(frame);
         }
     }
 
     static final class NewTable extends Expression {
 
-        /** The key of each value; null for those that have the next number. */
+        /** The key of each value; null for positional values. */
         private final @Nullable Expression[] keys;
 
         private final Expression[] values;
@@ -353,14 +353,14 @@ abstract class Expression {
         }
 
         @Override
-        Object value(Frame frame) {
-            frame.run.allocate(Table.OVERHEAD + (long) Table.ENTRY_BYTES * values.length);
+        Object value(CallFrame frame) {
+            frame.run.allocate(LuaTable.OVERHEAD + (long) LuaTable.ENTRY_BYTES * values.length);
             if (numbered == values.length) {
                 Object[] all = values(frame, values);
-                frame.run.allocate((long) Table.ENTRY_BYTES * (all.length - values.length));
-                return Table.of(all);
+                frame.run.allocate((long) LuaTable.ENTRY_BYTES * (all.length - values.length));
+                return LuaTable.of(all);
             }
-            Table table = new Table();
+            LuaTable table = new LuaTable();
             Object[] inOrder = new Object[numbered];
             frame.hold(table);
             frame.hold(inOrder);
@@ -373,16 +373,16 @@ abstract class Expression {
                     frame.hold(at);
                     table.set(Operators.key(frame.run, at), values[i].value(frame));
                     frame.drop();
-                } else if (i == values.length - 1 && values[i].hasMany()) {
+                } else if (i == values.length - 1 && values[i].isMultiValued()) {
                     Object[] last = values[i].values(frame);
-                    frame.run.allocate((long) Table.ENTRY_BYTES * last.length);
+                    frame.run.allocate((long) LuaTable.ENTRY_BYTES * last.length);
                     inOrder = Arrays.copyOf(inOrder, count + last.length);
                     System.arraycopy(last, 0, inOrder, count, last.length);
                 } else {
                     inOrder[count++] = values[i].value(frame);
                 }
             }
-            for (int i = inOrder.length; i > 0; i--) { // the last first, for a nil may be among them
+            for (int i = inOrder.length; i > 0; i--) { // in reverse, because some may be nil
                 table.set(i, inOrder[i - 1]);
             }
             frame.drop();
@@ -397,7 +397,7 @@ abstract class Expression {
         }
         return new Expression(line) {
             @Override
-            Object value(Frame frame) {
+            Object value(CallFrame frame) {
                 Object value = of.value(frame);
                 frame.line = line;
                 return switch (operator) {
@@ -411,11 +411,11 @@ abstract class Expression {
 
     static Expression binary(int line, String operator, Expression left, Expression right) {
         return switch (operator) {
-            case "and", "or" -> new Choice(line, operator.equals("and"), left, right);
+            case "and", "or" -> new ShortCircuit(line, operator.equals("and"), left, right);
             case ".." ->
                 new Binary(line, left, right) {
                     @Override
-                    Object of(Frame frame, Object a, Object b) {
+                    Object of(CallFrame frame, Object a, Object b) {
                         return Operators.concatenate(frame.run, a, b, left.name(), right.name());
                     }
                 };
@@ -423,7 +423,7 @@ abstract class Expression {
                 boolean wanted = operator.equals("==");
                 yield new Binary(line, left, right) {
                     @Override
-                    Object of(Frame frame, Object a, Object b) {
+                    Object of(CallFrame frame, Object a, Object b) {
                         return Operators.areEqual(frame.run, a, b) == wanted;
                     }
                 };
@@ -431,36 +431,36 @@ abstract class Expression {
             case "<" ->
                 new Binary(line, left, right) {
                     @Override
-                    Object of(Frame frame, Object a, Object b) {
+                    Object of(CallFrame frame, Object a, Object b) {
                         return Operators.isLess(frame.run, a, b);
                     }
                 };
             case ">" ->
                 new Binary(line, left, right) {
                     @Override
-                    Object of(Frame frame, Object a, Object b) {
+                    Object of(CallFrame frame, Object a, Object b) {
                         return Operators.isLess(frame.run, b, a);
                     }
                 };
             case "<=" ->
                 new Binary(line, left, right) {
                     @Override
-                    Object of(Frame frame, Object a, Object b) {
-                        return Operators.isAtMost(frame.run, a, b);
+                    Object of(CallFrame frame, Object a, Object b) {
+                        return Operators.isLessOrEqual(frame.run, a, b);
                     }
                 };
             case ">=" ->
                 new Binary(line, left, right) {
                     @Override
-                    Object of(Frame frame, Object a, Object b) {
-                        return Operators.isAtMost(frame.run, b, a);
+                    Object of(CallFrame frame, Object a, Object b) {
+                        return Operators.isLessOrEqual(frame.run, b, a);
                     }
                 };
             default -> {
                 Arithmetic arithmetic = Arithmetic.of(operator);
                 yield new Binary(line, left, right) {
                     @Override
-                    Object of(Frame frame, Object a, Object b) {
+                    Object of(CallFrame frame, Object a, Object b) {
                         return a instanceof Double first && b instanceof Double second
                                 ? (Object) arithmetic.of(first, second)
                                 : Operators.calculate(frame.run, arithmetic, a, b, left.name(), right.name());
@@ -480,10 +480,10 @@ abstract class Expression {
             this.right = right;
         }
 
-        abstract Object of(Frame frame, Object a, Object b);
+        abstract Object of(CallFrame frame, Object a, Object b);
 
         @Override
-        final Object value(Frame frame) {
+        final Object value(CallFrame frame) {
             Object a = left.value(frame);
             frame.hold(a);
             Object b = right.value(frame);
@@ -493,12 +493,12 @@ abstract class Expression {
         }
     }
 
-    private static final class Choice extends Expression {
+    private static final class ShortCircuit extends Expression {
         private final boolean both;
         private final Expression left;
         private final Expression right;
 
-        Choice(int line, boolean both, Expression left, Expression right) {
+        ShortCircuit(int line, boolean both, Expression left, Expression right) {
             super(line);
             this.both = both;
             this.left = left;
@@ -506,7 +506,7 @@ abstract class Expression {
         }
 
         @Override
-        Object value(Frame frame) {
+        Object value(CallFrame frame) {
             Object value = left.value(frame);
             return Operators.isTrue(value) == both ? right.value(frame) : value;
         }

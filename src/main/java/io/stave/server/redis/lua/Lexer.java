@@ -5,10 +5,10 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 
-/** Cuts a script into words. */
+/** Splits Lua source into tokens. */
 final class Lexer {
 
-    /** The kinds of words that are not the same everywhere; all others are their own kind. */
+    /** The token kinds that are not literal text. For keywords and symbols, the kind is the text itself. */
     static final String NAME = "<name>";
 
     static final String STRING = "<string>";
@@ -43,22 +43,22 @@ final class Lexer {
         "]", ";", ":", ",", "."
     };
 
-    private static final String SHORT = "abfnrtv";
-    private static final String MEANT = "\007\b\f\n\r\t\013";
+    private static final String ESCAPE_LETTERS = "abfnrtv";
+    private static final String ESCAPE_VALUES = "\007\b\f\n\r\t\013";
 
     /**
-     * A word.
+     * A token.
      *
-     * @param value that of a string or a number; the text of a name
+     * @param value the value of a string or number, or the text of a name
      */
-    record Word(String kind, Object value, int line) {
+    record Token(String kind, Object value, int line) {
 
         boolean is(String wanted) {
             return kind.equals(wanted);
         }
 
         String text() {
-            return is(NUMBER) ? Numbers.format((Double) value) : is(NAME) || is(STRING) ? value.toString() : kind;
+            return is(NUMBER) ? LuaNumbers.format((Double) value) : is(NAME) || is(STRING) ? value.toString() : kind;
         }
     }
 
@@ -80,21 +80,21 @@ final class Lexer {
         return new SyntaxException(source + ":" + where + ": " + message + " near '" + near + "'");
     }
 
-    Word next() {
+    Token next() {
         skip();
         int first = character(0);
         if (first < 0) {
-            return new Word(END, END, line);
+            return new Token(END, END, line);
         }
         if (isLetter(first)) {
             int begin = at;
-            while (isLetter(character(0)) || Numbers.isDigit(character(0))) {
+            while (isLetter(character(0)) || LuaNumbers.isDigit(character(0))) {
                 at++;
             }
             String name = new String(text, begin, at - begin, StandardCharsets.ISO_8859_1);
-            return KEYWORDS.contains(name) ? new Word(name, name, line) : new Word(NAME, name, line);
+            return KEYWORDS.contains(name) ? new Token(name, name, line) : new Token(NAME, name, line);
         }
-        if (Numbers.isDigit(first) || first == '.' && Numbers.isDigit(character(1))) {
+        if (LuaNumbers.isDigit(first) || first == '.' && LuaNumbers.isDigit(character(1))) {
             return number();
         }
         if (first == '"' || first == '\'') {
@@ -103,12 +103,12 @@ final class Lexer {
         int level = first == '[' ? level() : -1;
         if (level >= 0) {
             int begun = line;
-            return new Word(STRING, longText(level, "string"), begun);
+            return new Token(STRING, longString(level, "string"), begun);
         }
         for (String symbol : SYMBOLS) {
             if (isHere(symbol)) {
                 at += symbol.length();
-                return new Word(symbol, symbol, line);
+                return new Token(symbol, symbol, line);
             }
         }
         throw error("unexpected symbol", line, Character.toString(first));
@@ -127,7 +127,7 @@ final class Lexer {
         return character >= 'a' && character <= 'z' || character >= 'A' && character <= 'Z' || character == '_';
     }
 
-    /** Passes over spaces and comments. */
+    /** Skips whitespace and comments. */
     private void skip() {
         while (true) {
             int next = character(0);
@@ -140,7 +140,7 @@ final class Lexer {
                 at += 2;
                 int level = character(0) == '[' ? level() : -1;
                 if (level >= 0) {
-                    LuaString unused = longText(level, "comment");
+                    LuaString unused = longString(level, "comment");
                 } else {
                     while (character(0) >= 0 && character(0) != '\n') {
                         at++;
@@ -152,7 +152,7 @@ final class Lexer {
         }
     }
 
-    /** How many {@code =} there are between two brackets that open a long string; -1 if this is none. */
+    /** Returns the number of {@code =} signs in an opening long bracket, or -1 if this is not one. */
     private int level() {
         int level = 0;
         while (character(1 + level) == '=') {
@@ -161,7 +161,7 @@ final class Lexer {
         return character(1 + level) == '[' ? level : -1;
     }
 
-    private LuaString longText(int level, String what) {
+    private LuaString longString(int level, String what) {
         int begun = line;
         at += level + 2;
         if (character(0) == '\r') {
@@ -185,7 +185,7 @@ final class Lexer {
         return found;
     }
 
-    private Word quoted(int quote) {
+    private Token quoted(int quote) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         int begin = at++;
         while (character(0) != quote) {
@@ -198,14 +198,14 @@ final class Lexer {
             bytes.write(next == '\\' ? escaped() : next);
         }
         at++;
-        return new Word(STRING, LuaString.of(bytes.toByteArray()), line);
+        return new Token(STRING, LuaString.of(bytes.toByteArray()), line);
     }
 
     private int escaped() {
         int next = character(0);
-        if (Numbers.isDigit(next)) {
+        if (LuaNumbers.isDigit(next)) {
             int code = 0;
-            for (int i = 0; i < 3 && Numbers.isDigit(character(0)); i++) {
+            for (int i = 0; i < 3 && LuaNumbers.isDigit(character(0)); i++) {
                 code = 10 * code + character(0) - '0';
                 at++;
             }
@@ -219,13 +219,13 @@ final class Lexer {
         }
         at++;
         line += next == '\n' ? 1 : 0;
-        int place = SHORT.indexOf(next);
-        return place < 0 ? next : MEANT.charAt(place);
+        int place = ESCAPE_LETTERS.indexOf(next);
+        return place < 0 ? next : ESCAPE_VALUES.charAt(place);
     }
 
-    private Word number() {
+    private Token number() {
         int begin = at;
-        while (Numbers.isDigit(character(0)) || character(0) == '.') {
+        while (LuaNumbers.isDigit(character(0)) || character(0) == '.') {
             at++;
         }
         if (character(0) == 'e' || character(0) == 'E') {
@@ -234,14 +234,14 @@ final class Lexer {
                 at++;
             }
         }
-        while (isLetter(character(0)) || Numbers.isDigit(character(0))) {
+        while (isLetter(character(0)) || LuaNumbers.isDigit(character(0))) {
             at++;
         }
         String written = new String(text, begin, at - begin, StandardCharsets.ISO_8859_1);
-        Double number = Numbers.parse(written);
+        Double number = LuaNumbers.parse(written);
         if (number == null) {
             throw error("malformed number", line, written);
         }
-        return new Word(NUMBER, number, line);
+        return new Token(NUMBER, number, line);
     }
 }

@@ -6,38 +6,38 @@ import java.util.Objects;
 final class Local {
 
     final String name;
-    private final int place;
+    private final int slot;
 
-    /** Whether functions inside use it, too; known when the whole function was read. */
-    private boolean shared;
+    /** Whether a nested function captures it. Final only once the whole function has been parsed. */
+    private boolean captured;
 
     Local(String name, int place) {
         this.name = name;
-        this.place = place;
+        this.slot = place;
     }
 
-    void share() {
-        shared = true;
+    void markCaptured() {
+        captured = true;
     }
 
-    /** Begins with a value: each time a new variable. */
-    void begin(Frame frame, Object value) {
-        frame.locals[place] = shared ? new Cell(value) : value;
+    /** Creates a fresh instance of the variable with this value. */
+    void declare(CallFrame frame, Object value) {
+        frame.locals[slot] = captured ? new Cell(value) : value;
     }
 
-    Cell cell(Frame frame) {
-        return (Cell) Objects.requireNonNull(frame.locals[place]);
+    Cell cell(CallFrame frame) {
+        return (Cell) Objects.requireNonNull(frame.locals[slot]);
     }
 
-    Object get(Frame frame) {
-        return shared ? cell(frame).value : Objects.requireNonNull(frame.locals[place]);
+    Object get(CallFrame frame) {
+        return captured ? cell(frame).value : Objects.requireNonNull(frame.locals[slot]);
     }
 
-    void set(Frame frame, Object value) {
-        if (shared) {
+    void set(CallFrame frame, Object value) {
+        if (captured) {
             cell(frame).value = value;
         } else {
-            frame.locals[place] = value;
+            frame.locals[slot] = value;
         }
     }
 }

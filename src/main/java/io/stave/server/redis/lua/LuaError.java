@@ -1,6 +1,6 @@
 package io.stave.server.redis.lua;
 
-/** An error that a script has raised, or met; it can catch them. */
+/** A Lua runtime error, which scripts can catch with {@code pcall}. */
 public final class LuaError extends RuntimeException {
 
     private static final long serialVersionUID = 1;
@@ -10,10 +10,10 @@ public final class LuaError extends RuntimeException {
     private final int line;
 
     /**
-     * Creates it.
+     * Creates an error.
      *
-     * @param value what the script gets if it catches it
-     * @param source the name of the code that was running
+     * @param value what a script receives when it catches the error
+     * @param source the name of the running chunk
      */
     LuaError(Object value, String source, int line) {
         super(describe(value), null, false, false);
@@ -31,12 +31,12 @@ public final class LuaError extends RuntimeException {
         return value;
     }
 
-    /** The name of the code that was running. */
+    /** Returns the name of the chunk that was running. */
     public String source() {
         return source;
     }
 
-    /** The line that was running; 0 if none. */
+    /** Returns the line that was running, or 0 if there was none. */
     public int line() {
         return line;
     }

@@ -3,7 +3,7 @@ package io.stave.server.redis.lua;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** A string of any bytes. */
+/** An immutable Lua string, which may contain any bytes. */
 public final class LuaString implements Comparable<LuaString> {
 
     public static final LuaString EMPTY = new LuaString(new byte[0]);
@@ -11,14 +11,14 @@ public final class LuaString implements Comparable<LuaString> {
     private final byte[] bytes;
     private int hash;
 
-    /** The last measurement of memory that has counted it, see {@link Memory}. */
+    /** The id of the last memory measurement that counted this object; see {@link LuaMemoryMeter}. */
     int measured;
 
     private LuaString(byte[] bytes) {
         this.bytes = bytes;
     }
 
-    /** A string with these bytes, which nobody changes afterwards. */
+    /** Wraps an array without copying it. The array must not be modified afterwards. */
     public static LuaString of(byte[] bytes) {
         return new LuaString(bytes);
     }
@@ -27,7 +27,7 @@ public final class LuaString implements Comparable<LuaString> {
         return new LuaString(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** The bytes; not to be changed. */
+    /** Returns the backing array, which must not be modified. */
     public byte[] bytes() {
         return bytes;
     }
@@ -36,13 +36,13 @@ public final class LuaString implements Comparable<LuaString> {
         return bytes.length;
     }
 
-    /** A byte, from 0 to 255. */
+    /** Returns a byte as an unsigned value. */
     public int at(int index) {
         return bytes[index] & 0xFF;
     }
 
-    /** The bytes from one place to another. */
-    public LuaString part(int from, int to) {
+    /** Returns the bytes from {@code from}, inclusive, to {@code to}, exclusive. */
+    public LuaString substring(int from, int to) {
         return from == 0 && to == bytes.length ? this : new LuaString(Arrays.copyOfRange(bytes, from, to));
     }
 

@@ -13,7 +13,7 @@ final class NativeCall {
     final @Nullable NativeCall outer;
 
     /** The innermost Lua function at the time of the call. */
-    final @Nullable Frame frame;
+    final @Nullable CallFrame frame;
 
     /** The size of what the function has built and not yet returned. */
     long built;
@@ -21,7 +21,7 @@ final class NativeCall {
     /** The arguments, followed by any values passed to {@link #hold}. */
     private Object[] held;
 
-    NativeCall(@Nullable NativeCall outer, @Nullable Frame frame, Object[] arguments) {
+    NativeCall(@Nullable NativeCall outer, @Nullable CallFrame frame, Object[] arguments) {
         this.outer = outer;
         this.frame = frame;
         this.held = arguments;

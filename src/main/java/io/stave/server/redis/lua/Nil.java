@@ -1,6 +1,6 @@
 package io.stave.server.redis.lua;
 
-/** The value of what has none. */
+/** Lua's {@code nil}. */
 public enum Nil {
     NIL
 }

@@ -4,7 +4,7 @@ import static io.stave.server.redis.lua.Nil.NIL;
 
 import org.jspecify.annotations.Nullable;
 
-/** What operators do with values of any type, and with those that have metatables. */
+/** The semantics of Lua's operators, including coercions and metamethods. */
 public final class Operators {
 
     public static final LuaString CALL = LuaString.of("__call");
@@ -13,15 +13,15 @@ public final class Operators {
     private static final LuaString CONCAT = LuaString.of("__concat");
     private static final LuaString EQUAL = LuaString.of("__eq");
     private static final LuaString LESS = LuaString.of("__lt");
-    private static final LuaString AT_MOST = LuaString.of("__le");
+    private static final LuaString LESS_OR_EQUAL = LuaString.of("__le");
     private static final LuaString MINUS = LuaString.of("__unm");
     private static final LuaString TO_STRING = LuaString.of("__tostring");
 
-    /** The metatable of all strings, which the library for them fills. */
-    public static final Table STRINGS = new Table();
+    /** The metatable of all strings, filled in by the string library. */
+    public static final LuaTable STRING_METATABLE = new LuaTable();
 
-    /** So many tables may refer to each other when a key is looked for. */
-    private static final int MOST_INDIRECTIONS = 100;
+    /** The longest {@code __index} or {@code __newindex} chain that is followed. */
+    private static final int MAX_METATABLE_CHAIN = 100;
 
     private Operators() {}
 
@@ -43,9 +43,9 @@ public final class Operators {
                                 ? "number"
                                 : value instanceof LuaString
                                         ? "string"
-                                        : value instanceof Table
+                                        : value instanceof LuaTable
                                                 ? "table"
-                                                : value instanceof Function
+                                                : value instanceof LuaFunction
                                                         ? "function"
                                                         : value instanceof Coroutine ? "thread" : "userdata";
     }
@@ -57,26 +57,26 @@ public final class Operators {
     }
 
     public static Object metamethod(Object value, LuaString event) {
-        return value instanceof Table table
+        return value instanceof LuaTable table
                 ? table.metamethod(event)
-                : value instanceof LuaString ? STRINGS.get(event) : NIL;
+                : value instanceof LuaString ? STRING_METATABLE.get(event) : NIL;
     }
 
-    /** A number, or a string as one; null if it is none. */
+    /** Coerces a value to a number, or returns null if that is impossible. */
     public static @Nullable Double toNumber(Object value) {
         return value instanceof Double number
                 ? number
-                : value instanceof LuaString text ? Numbers.parse(text.toString()) : null;
+                : value instanceof LuaString text ? LuaNumbers.parse(text.toString()) : null;
     }
 
-    /** A string, or a number as one; null if it is something else. */
+    /** Coerces a string or number to a string. Returns null for other types. */
     public static @Nullable LuaString toText(Object value) {
         return value instanceof LuaString text
                 ? text
-                : value instanceof Double number ? LuaString.of(Numbers.format(number)) : null;
+                : value instanceof Double number ? LuaString.of(LuaNumbers.format(number)) : null;
     }
 
-    public static LuaString toString(Run run, Object value) {
+    public static LuaString toString(LuaState run, Object value) {
         Object own = metamethod(value, TO_STRING);
         if (own != NIL) {
             LuaString text = toText(first(run.call(own, value)));
@@ -98,22 +98,22 @@ public final class Operators {
                         : type(value) + ": 0x" + String.format("%08x", System.identityHashCode(value)));
     }
 
-    /** The value of a key, as metatables have it. */
-    public static Object index(Run run, Object of, Object key, String name) {
+    /** Looks up a key, honouring {@code __index}. */
+    public static Object index(LuaState run, Object of, Object key, String name) {
         Object from = of;
-        for (int i = 0; i < MOST_INDIRECTIONS; i++) {
-            Object value = from instanceof Table table ? table.get(key) : NIL;
+        for (int i = 0; i < MAX_METATABLE_CHAIN; i++) {
+            Object value = from instanceof LuaTable table ? table.get(key) : NIL;
             if (value != NIL) {
                 return value;
             }
             Object next = metamethod(from, INDEX);
             if (next == NIL) {
-                if (from instanceof Table) {
+                if (from instanceof LuaTable) {
                     return NIL;
                 }
                 throw run.error("attempt to index " + describe(i == 0 ? name : "", from));
             }
-            if (next instanceof Function) {
+            if (next instanceof LuaFunction) {
                 return first(run.call(next, from, key));
             }
             from = next;
@@ -121,18 +121,18 @@ public final class Operators {
         throw run.error("loop in gettable");
     }
 
-    public static void setIndex(Run run, Object of, Object key, Object value, String name) {
+    public static void setIndex(LuaState run, Object of, Object key, Object value, String name) {
         Object into = of;
-        for (int i = 0; i < MOST_INDIRECTIONS; i++) {
+        for (int i = 0; i < MAX_METATABLE_CHAIN; i++) {
             Object next = metamethod(into, NEW_INDEX);
-            if (into instanceof Table table && (next == NIL || table.get(key) != NIL)) {
+            if (into instanceof LuaTable table && (next == NIL || table.get(key) != NIL)) {
                 set(run, table, key, value);
                 return;
             }
             if (next == NIL) {
                 throw run.error("attempt to index " + describe(i == 0 ? name : "", into));
             }
-            if (next instanceof Function) {
+            if (next instanceof LuaFunction) {
                 Object[] unused = run.call(next, into, key, value);
                 return;
             }
@@ -141,18 +141,18 @@ public final class Operators {
         throw run.error("loop in settable");
     }
 
-    /** Sets a value without a look at the metatable. */
-    public static void set(Run run, Table table, Object key, Object value) {
-        run.allocate(Table.ENTRY_BYTES);
+    /** Sets a key, ignoring the metatable. */
+    public static void set(LuaState run, LuaTable table, Object key, Object value) {
+        run.allocate(LuaTable.ENTRY_BYTES);
         try {
             table.set(key(run, key), value);
-        } catch (Table.SealedException e) {
+        } catch (LuaTable.SealedException e) {
             throw run.error(String.valueOf(e.getMessage()));
         }
     }
 
-    /** Checks that a value can be a key. */
-    public static Object key(Run run, Object key) {
+    /** Checks that a value is a valid table key. */
+    public static Object key(LuaState run, Object key) {
         if (key == NIL) {
             throw run.error("table index is nil");
         }
@@ -162,7 +162,7 @@ public final class Operators {
         return key;
     }
 
-    public static Object calculate(Run run, Arithmetic how, Object a, Object b, String left, String right) {
+    public static Object calculate(LuaState run, Arithmetic how, Object a, Object b, String left, String right) {
         Double first = toNumber(a);
         Double second = toNumber(b);
         if (first != null && second != null) {
@@ -180,7 +180,7 @@ public final class Operators {
         return own == NIL ? metamethod(b, event) : own;
     }
 
-    public static Object negate(Run run, Object value, String name) {
+    public static Object negate(LuaState run, Object value, String name) {
         Double number = toNumber(value);
         if (number != null) {
             return -number;
@@ -192,17 +192,17 @@ public final class Operators {
         return first(run.call(own, value, value));
     }
 
-    public static Object length(Run run, Object value, String name) {
+    public static Object length(LuaState run, Object value, String name) {
         if (value instanceof LuaString text) {
             return (double) text.length();
         }
-        if (value instanceof Table table) {
+        if (value instanceof LuaTable table) {
             return (double) table.length();
         }
         throw run.error("attempt to get length of " + describe(name, value));
     }
 
-    public static Object concatenate(Run run, Object a, Object b, String left, String right) {
+    public static Object concatenate(LuaState run, Object a, Object b, String left, String right) {
         LuaString first = toText(a);
         LuaString second = toText(b);
         if (first == null || second == null) {
@@ -219,21 +219,21 @@ public final class Operators {
         return LuaString.of(bytes);
     }
 
-    public static boolean areEqual(Run run, Object a, Object b) {
+    public static boolean areEqual(LuaState run, Object a, Object b) {
         if (a == b) {
             return !(a instanceof Double number) || !number.isNaN();
         }
         if (a instanceof Double first && b instanceof Double second) {
             return first.doubleValue() == second.doubleValue();
         }
-        if (a instanceof Table first && b instanceof Table second) {
+        if (a instanceof LuaTable first && b instanceof LuaTable second) {
             Object own = first.metamethod(EQUAL);
             return own != NIL && own == second.metamethod(EQUAL) && isTrue(first(run.call(own, a, b)));
         }
         return a.equals(b);
     }
 
-    public static boolean isLess(Run run, Object a, Object b) {
+    public static boolean isLess(LuaState run, Object a, Object b) {
         if (a instanceof Double first && b instanceof Double second) {
             return first < second;
         }
@@ -243,20 +243,20 @@ public final class Operators {
         return compare(run, a, b, LESS);
     }
 
-    public static boolean isAtMost(Run run, Object a, Object b) {
+    public static boolean isLessOrEqual(LuaState run, Object a, Object b) {
         if (a instanceof Double first && b instanceof Double second) {
             return first <= second;
         }
         if (a instanceof LuaString first && b instanceof LuaString second) {
             return first.compareTo(second) <= 0;
         }
-        if (a instanceof Table first && b instanceof Table && first.metamethod(AT_MOST) == NIL) {
+        if (a instanceof LuaTable first && b instanceof LuaTable && first.metamethod(LESS_OR_EQUAL) == NIL) {
             return !compare(run, b, a, LESS);
         }
-        return compare(run, a, b, AT_MOST);
+        return compare(run, a, b, LESS_OR_EQUAL);
     }
 
-    private static boolean compare(Run run, Object a, Object b, LuaString event) {
+    private static boolean compare(LuaState run, Object a, Object b, LuaString event) {
         Object own = metamethod(a, event);
         if (own == NIL || own != metamethod(b, event)) {
             String first = type(a);

@@ -1,31 +1,31 @@
 package io.stave.server.redis.lua;
 
-import io.stave.server.redis.lua.FunctionCode.Outer;
+import io.stave.server.redis.lua.FunctionPrototype.UpvalueRef;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Which names a function knows while it is being read. */
+/** The parser's symbol table for one function: its locals and upvalues. */
 final class Scope {
 
     private final @Nullable Scope parent;
     private final List<Local> locals = new ArrayList<>();
-    private final List<Outer> outer = new ArrayList<>();
+    private final List<UpvalueRef> outer = new ArrayList<>();
     private final List<String> outerNames = new ArrayList<>();
-    private int most;
+    private int maxLocals;
 
-    /** Whether it takes more arguments than it has names for, and whether it uses them. */
-    boolean takesMore;
+    /** Whether the function is variadic, and whether it uses {@code ...}. */
+    boolean isVararg;
 
-    boolean usesMore;
+    boolean usesVarargs;
 
-    /** How many loops are around what is being read. */
+    /** The current loop nesting depth. */
     int loops;
 
     Scope(@Nullable Scope parent, boolean takesMore) {
         this.parent = parent;
-        this.takesMore = takesMore;
+        this.isVararg = takesMore;
     }
 
     Scope parent() {
@@ -35,7 +35,7 @@ final class Scope {
     Local add(String name) {
         Local local = new Local(name, locals.size());
         locals.add(local);
-        most = Math.max(most, locals.size());
+        maxLocals = Math.max(maxLocals, locals.size());
         return local;
     }
 
@@ -43,7 +43,7 @@ final class Scope {
         return locals.size();
     }
 
-    /** Forgets the variables that were added since. */
+    /** Removes the variables declared since the mark. */
     void leave(int mark) {
         locals.subList(mark, locals.size()).clear();
     }
@@ -58,7 +58,7 @@ final class Scope {
         return null;
     }
 
-    /** Which variable of the functions around this one has a name; -1 if none. */
+    /** Resolves a name as an upvalue. Returns its index, or -1 if no enclosing function declares it. */
     int outer(String name) {
         int known = outerNames.indexOf(name);
         if (known >= 0 || parent == null) {
@@ -66,19 +66,28 @@ final class Scope {
         }
         Local local = parent.find(name);
         if (local != null) {
-            local.share();
+            local.markCaptured();
         }
         int index = local == null ? parent.outer(name) : 0;
         if (index < 0) {
             return -1;
         }
-        outer.add(new Outer(local, index));
+        outer.add(new UpvalueRef(local, index));
         outerNames.add(name);
         return outer.size() - 1;
     }
 
-    FunctionCode function(String source, int line, Local[] parameters, @Nullable Local argumentTable, Statement body) {
-        return new FunctionCode(
-                source, line, parameters, takesMore, argumentTable, usesMore, most, outer.toArray(Outer[]::new), body);
+    FunctionPrototype function(
+            String source, int line, Local[] parameters, @Nullable Local argumentTable, Statement body) {
+        return new FunctionPrototype(
+                source,
+                line,
+                parameters,
+                isVararg,
+                argumentTable,
+                usesVarargs,
+                maxLocals,
+                outer.toArray(UpvalueRef[]::new),
+                body);
     }
 }

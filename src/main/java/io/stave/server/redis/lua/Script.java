@@ -2,27 +2,28 @@ package io.stave.server.redis.lua;
 
 import java.util.function.LongConsumer;
 
-/** A script that was read, and can be run any number of times, also at once. */
+/** A parsed script. It can be run any number of times, including concurrently. */
 public final class Script {
 
-    private final FunctionCode function;
+    private final FunctionPrototype function;
     private final long bytes;
 
-    private Script(FunctionCode function, long bytes) {
+    private Script(FunctionPrototype function, long bytes) {
         this.function = function;
         this.bytes = bytes;
     }
 
     /**
-     * Reads a script.
+     * Parses a script.
      *
-     * @param source its name in messages
+     * @param source its name in error messages
      * @param charge receives the size of each piece of the syntax tree before it is built, and may throw to stop
-     * @throws SyntaxException if it is none
+     * @throws SyntaxException if it is invalid
      */
     public static Script of(byte[] text, String source, LongConsumer charge) {
         long[] treeBytes = {0};
-        FunctionCode function = new Parser(text, source, charge.andThen(bytes -> treeBytes[0] += bytes)).script();
+        FunctionPrototype function =
+                new LuaParser(text, source, charge.andThen(bytes -> treeBytes[0] += bytes)).script();
         return new Script(function, text.length + treeBytes[0]);
     }
 
@@ -31,11 +32,11 @@ public final class Script {
         return bytes;
     }
 
-    FunctionCode function() {
+    FunctionPrototype function() {
         return function;
     }
 
-    /** Says where a script is wrong, and how. */
+    /** A syntax error, with its position. */
     public static final class SyntaxException extends RuntimeException {
         private static final long serialVersionUID = 1;
 

@@ -6,30 +6,30 @@ import io.stave.server.redis.lua.Expression.Assignable;
 import io.stave.server.redis.lua.Expression.Index;
 import org.jspecify.annotations.Nullable;
 
-/** A part of a script that does something. */
+/** A statement node of the syntax tree, which executes itself. */
 abstract class Statement {
 
-    /** Says that a loop is over. */
-    private static final Object BROKEN = new Object();
+    /** Signals a {@code break}. */
+    private static final Object BREAK_SIGNAL = new Object();
 
-    /** Says that another function is to be called in place of this one, as the frame has it. */
+    /** Signals a tail call, whose callee and arguments are in the frame. */
     static final Object TAIL_CALL = new Object();
 
-    static final Statement NOTHING = new Block(new Statement[0]);
+    static final Statement EMPTY = new Block(new Statement[0]);
 
     static final Statement BREAK = new Statement() {
         @Override
-        Object run(Frame frame) {
-            return BROKEN;
+        Object run(CallFrame frame) {
+            return BREAK_SIGNAL;
         }
     };
 
     /**
-     * Does it.
+     * Executes the statement.
      *
-     * @return null to go on behind it; the results of the function where it ends; or one of the above
+     * @return null to continue, the function's results on a return, or one of the signals above
      */
-    abstract @Nullable Object run(Frame frame);
+    abstract @Nullable Object run(CallFrame frame);
 
     static final class Block extends Statement {
         private final Statement[] all;
@@ -40,7 +40,7 @@ abstract class Statement {
 
         @Override
         @Nullable
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             for (Statement one : all) {
                 Object ended = one.run(frame);
                 if (ended != null) {
@@ -51,16 +51,16 @@ abstract class Statement {
         }
     }
 
-    static final class Execute extends Statement {
+    static final class CallStatement extends Statement {
         private final Expression call;
 
-        Execute(Expression call) {
+        CallStatement(Expression call) {
             this.call = call;
         }
 
         @Override
         @Nullable
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             Object[] unused = call.values(frame);
             return null;
         }
@@ -77,14 +77,14 @@ abstract class Statement {
 
         @Override
         @Nullable
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             if (locals.length == 1 && values.length == 1) {
-                locals[0].begin(frame, values[0].value(frame));
+                locals[0].declare(frame, values[0].value(frame));
                 return null;
             }
             Object[] found = Expression.values(frame, values);
             for (int i = 0; i < locals.length; i++) {
-                locals[i].begin(frame, i < found.length ? found[i] : NIL);
+                locals[i].declare(frame, i < found.length ? found[i] : NIL);
             }
             return null;
         }
@@ -101,8 +101,8 @@ abstract class Statement {
 
         @Override
         @Nullable
-        Object run(Frame frame) {
-            local.begin(frame, NIL);
+        Object run(CallFrame frame) {
+            local.declare(frame, NIL);
             local.set(frame, function.value(frame));
             return null;
         }
@@ -119,12 +119,12 @@ abstract class Statement {
 
         @Override
         @Nullable
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             if (targets.length == 1 && values.length == 1 && !(targets[0] instanceof Index)) {
                 ((Assignable) targets[0]).set(frame, values[0].value(frame));
                 return null;
             }
-            // Where the values go is found out before any of them changes.
+            // Evaluate all targets before assigning to any of them.
             Object[] places = new Object[2 * targets.length];
             frame.hold(places);
             for (int i = 0; i < targets.length; i++) {
@@ -162,7 +162,7 @@ abstract class Statement {
 
         @Override
         @Nullable
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             for (int i = 0; i < conditions.length; i++) {
                 if (Operators.isTrue(conditions[i].value(frame))) {
                     return bodies[i].run(frame);
@@ -183,12 +183,12 @@ abstract class Statement {
 
         @Override
         @Nullable
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             while (Operators.isTrue(condition.value(frame))) {
                 frame.run.step();
                 Object ended = body.run(frame);
                 if (ended != null) {
-                    return ended == BROKEN ? null : ended;
+                    return ended == BREAK_SIGNAL ? null : ended;
                 }
             }
             return null;
@@ -206,19 +206,19 @@ abstract class Statement {
 
         @Override
         @Nullable
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             do {
                 frame.run.step();
                 Object ended = body.run(frame);
                 if (ended != null) {
-                    return ended == BROKEN ? null : ended;
+                    return ended == BREAK_SIGNAL ? null : ended;
                 }
             } while (!Operators.isTrue(condition.value(frame)));
             return null;
         }
     }
 
-    static final class Count extends Statement {
+    static final class NumericFor extends Statement {
         private final int line;
         private final Local counter;
         private final Expression first;
@@ -226,7 +226,7 @@ abstract class Statement {
         private final Expression step;
         private final Statement body;
 
-        Count(int line, Local counter, Expression first, Expression last, Expression step, Statement body) {
+        NumericFor(int line, Local counter, Expression first, Expression last, Expression step, Statement body) {
             this.line = line;
             this.counter = counter;
             this.first = first;
@@ -237,22 +237,22 @@ abstract class Statement {
 
         @Override
         @Nullable
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             double from = number(frame, first, "initial value");
             double to = number(frame, last, "limit");
             double by = number(frame, step, "step");
             for (double i = from; by > 0 ? i <= to : to <= i; i += by) {
                 frame.run.step();
-                counter.begin(frame, i);
+                counter.declare(frame, i);
                 Object ended = body.run(frame);
                 if (ended != null) {
-                    return ended == BROKEN ? null : ended;
+                    return ended == BREAK_SIGNAL ? null : ended;
                 }
             }
             return null;
         }
 
-        private double number(Frame frame, Expression expression, String what) {
+        private double number(CallFrame frame, Expression expression, String what) {
             Double number = Operators.toNumber(expression.value(frame));
             if (number == null) {
                 frame.line = line;
@@ -262,13 +262,13 @@ abstract class Statement {
         }
     }
 
-    static final class ForEach extends Statement {
+    static final class GenericFor extends Statement {
         private final int line;
         private final Local[] locals;
         private final Expression[] iterator;
         private final Statement body;
 
-        ForEach(int line, Local[] locals, Expression[] iterator, Statement body) {
+        GenericFor(int line, Local[] locals, Expression[] iterator, Statement body) {
             this.line = line;
             this.locals = locals;
             this.iterator = iterator;
@@ -277,7 +277,7 @@ abstract class Statement {
 
         @Override
         @Nullable
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             Object[] found = Expression.values(frame, iterator);
             frame.hold(found);
             Object ended = iterate(frame, found);
@@ -285,7 +285,7 @@ abstract class Statement {
             return ended;
         }
 
-        private @Nullable Object iterate(Frame frame, Object[] found) {
+        private @Nullable Object iterate(CallFrame frame, Object[] found) {
             Object function = found.length > 0 ? found[0] : NIL;
             Object state = found.length > 1 ? found[1] : NIL;
             Object control = found.length > 2 ? found[2] : NIL;
@@ -297,11 +297,11 @@ abstract class Statement {
                     return null;
                 }
                 for (int i = 0; i < locals.length; i++) {
-                    locals[i].begin(frame, i < next.length ? next[i] : NIL);
+                    locals[i].declare(frame, i < next.length ? next[i] : NIL);
                 }
                 Object ended = body.run(frame);
                 if (ended != null) {
-                    return ended == BROKEN ? null : ended;
+                    return ended == BREAK_SIGNAL ? null : ended;
                 }
             }
         }
@@ -315,12 +315,12 @@ abstract class Statement {
         }
 
         @Override
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             return Expression.values(frame, values);
         }
     }
 
-    /** {@code return f(x)}, which goes as deep as anybody wants. */
+    /** {@code return f(x)}, which does not grow the stack. */
     static final class TailCall extends Statement {
         private final Expression.Call call;
 
@@ -329,7 +329,7 @@ abstract class Statement {
         }
 
         @Override
-        Object run(Frame frame) {
+        Object run(CallFrame frame) {
             frame.next = call.prepare(frame);
             return TAIL_CALL;
         }

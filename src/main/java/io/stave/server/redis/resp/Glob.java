@@ -3,40 +3,42 @@ package io.stave.server.redis.resp;
 import java.util.Arrays;
 
 /**
- * A pattern for keys and channels: {@code *}, {@code ?}, sets like {@code [a-c]} or {@code [^a]}, and a backslash
- * before these. It goes through a text once and keeps all places of the pattern where it may be, a bit for each, for to
- * try one after the other takes for ever with some patterns.
+ * A Redis glob pattern for keys and channels: {@code *}, {@code ?}, sets such as {@code [a-c]} or {@code [^a]}, and
+ * backslash escapes.
+ *
+ * <p>Matching simulates an NFA with one bit per pattern position and makes a single pass over the text. Backtracking
+ * would take exponential time on some patterns.
  */
 public final class Glob {
 
-    /** The longest pattern, in bytes. */
-    public static final int LONGEST = 16 << 10;
+    /** The maximum pattern length in bytes. */
+    public static final int MAX_LENGTH = 16 << 10;
 
-    private static final int CHARACTERS = 256;
+    private static final int ALPHABET_SIZE = 256;
 
     private final byte[] pattern;
 
-    /** How many characters the pattern stands for beside those of its stars. */
+    /** The number of characters that the pattern matches, not counting stars. */
     private final int length;
 
-    /** A bit for each place between two of them where any others may come: where there is a star. */
+    /** A bit for each position at which a star accepts any run of characters. */
     private final long[] stars;
 
-    /** For each character the places behind which it may come. Those that the pattern does not name share one array. */
-    private final long[][] wanted = new long[CHARACTERS][];
+    /** For each byte value, the positions that accept it. Values that the pattern does not mention share one mask. */
+    private final long[][] masks = new long[ALPHABET_SIZE][];
 
-    private final long[] others;
+    private final long[] defaultMask;
 
     /**
-     * Creates it.
+     * Compiles a pattern.
      *
-     * @throws ReplyException if it is longer than {@link #LONGEST}
+     * @throws ReplyException if it is longer than {@link #MAX_LENGTH}
      */
     public Glob(byte[] pattern) {
         this.pattern = check(pattern);
         this.stars = new long[(pattern.length >>> 6) + 1];
-        this.others = new long[stars.length];
-        Arrays.fill(wanted, others);
+        this.defaultMask = new long[stars.length];
+        Arrays.fill(masks, defaultMask);
         int place = 0;
         for (int at = 0; at < pattern.length; ) {
             if (pattern[at] == '*') {
@@ -50,15 +52,15 @@ public final class Glob {
         this.length = place;
     }
 
-    /** {@return the same pattern, if it is not too long} */
+    /** {@return the pattern, after checking its length} */
     public static byte[] check(byte[] pattern) {
-        if (pattern.length > LONGEST) {
-            throw new ReplyException("ERR a pattern has at most " + LONGEST + " bytes");
+        if (pattern.length > MAX_LENGTH) {
+            throw new ReplyException("ERR pattern exceeds " + MAX_LENGTH + " bytes");
         }
         return pattern;
     }
 
-    /** Adds what stands for one character; returns where the pattern goes on. */
+    /** Compiles one single-character element, and returns the offset of the next. */
     private int add(int at, int place) {
         return switch (pattern[at]) {
             case '?' -> {
@@ -99,11 +101,11 @@ public final class Glob {
         return Math.min(at + 1, pattern.length);
     }
 
-    /** Has a place take those characters that it did not take. */
+    /** Complements the set of characters that a position accepts. */
     private void invert(int place) {
-        others[place >>> 6] ^= 1L << place;
-        for (long[] places : wanted) {
-            if (places != others) {
+        defaultMask[place >>> 6] ^= 1L << place;
+        for (long[] places : masks) {
+            if (places != defaultMask) {
                 places[place >>> 6] ^= 1L << place;
             }
         }
@@ -113,14 +115,14 @@ public final class Glob {
         int from = Math.min(one & 0xFF, other & 0xFF);
         int to = Math.max(one & 0xFF, other & 0xFF);
         for (int character = from; character <= to; character++) {
-            if (wanted[character] == others) {
-                wanted[character] = others.clone();
+            if (masks[character] == defaultMask) {
+                masks[character] = defaultMask.clone();
             }
-            wanted[character][place >>> 6] |= 1L << place;
+            masks[character][place >>> 6] |= 1L << place;
         }
     }
 
-    /** {@return what all keys begin with that match} */
+    /** {@return the literal prefix shared by all matching keys} */
     public static byte[] prefix(byte[] pattern) {
         int end = 0;
         while (end < pattern.length && "*?[\\".indexOf(pattern[end]) < 0) {
@@ -137,7 +139,7 @@ public final class Glob {
         places[0] = 1;
         int first = 0;
         for (byte character : text) {
-            first = step(places, first, wanted[character & 0xFF]);
+            first = step(places, first, masks[character & 0xFF]);
             if (first < 0) {
                 return false;
             }
@@ -146,10 +148,10 @@ public final class Glob {
     }
 
     /**
-     * Goes on behind one character.
+     * Advances the active positions by one character.
      *
-     * @param first before which word of bits there are none
-     * @return the same for the next one; -1 if the text does not match
+     * @param first the index of the first word that may have a bit set
+     * @return the same index for the next step, or -1 if no match is possible
      */
     private int step(long[] places, int first, long[] next) {
         long carry = 0;
@@ -166,7 +168,7 @@ public final class Glob {
                 star = (now & stars[i]) != 0 ? i : star;
             }
         }
-        // Whatever matches from a place before a star also matches from the star.
+        // Anything that matches from a position before a star also matches from the star, so drop those positions.
         if (star >= 0) {
             places[star] &= -Long.highestOneBit(places[star] & stars[star]);
             return star;

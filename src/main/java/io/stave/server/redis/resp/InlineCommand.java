@@ -2,17 +2,17 @@ package io.stave.server.redis.resp;
 
 import java.io.ByteArrayOutputStream;
 
-/** A command as a line of text: words between spaces, in quotation marks if they have spaces themselves. */
+/** Parses inline commands: a line of space-separated arguments, which may be quoted. */
 final class InlineCommand {
 
     private InlineCommand() {}
 
     /**
-     * Splits a line into its words.
+     * Splits a line into arguments.
      *
-     * @throws ReplyException if a quotation mark is left open, or does not end a word
+     * @throws ReplyException if a quote is unterminated, or a closing quote does not end its argument
      */
-    static void split(byte[] line, int from, int to, Words into) {
+    static void split(byte[] line, int from, int to, CommandArgs into) {
         int at = from;
         while (true) {
             while (at < to && isSpace(line[at])) {
@@ -36,7 +36,7 @@ final class InlineCommand {
         }
     }
 
-    /** Reads the rest of a word that has quotation marks; returns where it ends. */
+    /** Reads the rest of an argument that contains quotes, and returns its end offset. */
     private static int quoted(byte[] line, int from, int to, ByteArrayOutputStream word) {
         int at = from;
         while (at < to && !isSpace(line[at])) {
@@ -60,7 +60,7 @@ final class InlineCommand {
         return at;
     }
 
-    /** Reads what follows a backslash. */
+    /** Decodes the escape sequence after a backslash. */
     private static int escaped(byte[] line, int at, int to, byte mark, ByteArrayOutputStream word) {
         byte character = line[at];
         if (mark == '\'') {

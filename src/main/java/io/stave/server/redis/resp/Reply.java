@@ -7,5 +7,5 @@ import org.jspecify.annotations.Nullable;
 public interface Reply<T extends @Nullable Object> {
 
     /** Writes exactly one reply, on the event loop. */
-    void write(T result, Output out);
+    void write(T result, RespOutput out);
 }

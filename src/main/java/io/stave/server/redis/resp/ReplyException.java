@@ -1,6 +1,6 @@
 package io.stave.server.redis.resp;
 
-/** Ends a command with an error, in the words that Redis has for it. */
+/** Fails a command with a Redis error reply. */
 public final class ReplyException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
@@ -11,7 +11,7 @@ public final class ReplyException extends RuntimeException {
 
     public static final String WRONG_TYPE = "WRONGTYPE Operation against a key holding the wrong kind of value";
 
-    /** Creates it with the whole line, the word before the text included. */
+    /** Takes the complete error line, including the leading code. */
     public ReplyException(String line) {
         super(line, null, false, false);
     }

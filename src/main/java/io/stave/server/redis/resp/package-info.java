@@ -1,4 +1,4 @@
-/** RESP, the form of the Redis protocol on the wire: commands that arrive in pieces, and replies. */
+/** RESP, the Redis wire format: incremental command parsing and reply encoding. */
 @NullMarked
 package io.stave.server.redis.resp;
 

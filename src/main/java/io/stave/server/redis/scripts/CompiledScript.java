@@ -13,24 +13,24 @@ import java.util.Set;
 import java.util.function.LongConsumer;
 
 /**
- * A script as a client has sent it.
+ * A client's script and its compiled form.
  *
- * @param digest SHA-1 in hexadecimal digits, by which clients name it
- * @param onlyReads whether its first line says that it writes nothing
+ * @param digest the hexadecimal SHA-1 by which clients refer to it
+ * @param readOnly whether its shebang declares {@code no-writes}
  */
-record CompiledScript(LuaString body, String digest, Script script, boolean onlyReads) {
+record CompiledScript(LuaString body, String digest, Script script, boolean readOnly) {
 
     private static final String SOURCE = "user_script";
     private static final String ENGINE = "#!lua";
 
-    /** What a first line may say; here most of it makes no difference. */
+    /** The accepted shebang flags. Only {@code no-writes} has an effect. */
     private static final Set<String> FLAGS =
             Set.of("no-writes", "allow-oom", "allow-stale", "no-cluster", "allow-cross-slot-keys");
 
     /**
-     * Reads a script.
+     * Compiles a script.
      *
-     * @throws ReplyException if it is none
+     * @throws ReplyException if it is invalid
      */
     static CompiledScript of(LuaString body) {
         byte[] text = body.bytes();
@@ -40,7 +40,7 @@ record CompiledScript(LuaString body, String digest, Script script, boolean only
             while (end < text.length && text[end] != '\n') {
                 end++;
             }
-            onlyReads = onlyReads(new String(text, 0, end, StandardCharsets.UTF_8));
+            onlyReads = readOnly(new String(text, 0, end, StandardCharsets.UTF_8));
             text = Arrays.copyOfRange(text, end, text.length);
         }
         try {
@@ -55,15 +55,15 @@ record CompiledScript(LuaString body, String digest, Script script, boolean only
         long[] total = {0};
         return bytes -> {
             total[0] += bytes;
-            if (total[0] > Scripts.MOST_BYTES) {
-                throw new ReplyException(
-                        "ERR compiling the script needs more than " + Scripts.MOST_BYTES + " bytes of memory");
+            if (total[0] > ScriptEngine.MAX_MEMORY_BYTES) {
+                throw new ReplyException("ERR compiling the script needs more than " + ScriptEngine.MAX_MEMORY_BYTES
+                        + " bytes of memory");
             }
         };
     }
 
-    /** Reads a first line such as {@code #!lua flags=no-writes}. */
-    private static boolean onlyReads(String line) {
+    /** Parses a shebang such as {@code #!lua flags=no-writes}. */
+    private static boolean readOnly(String line) {
         String[] words = line.split(" +");
         if (!words[0].equals(ENGINE)) {
             throw new ReplyException("ERR Unexpected engine in script shebang: " + words[0]);
@@ -87,7 +87,7 @@ record CompiledScript(LuaString body, String digest, Script script, boolean only
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-1").digest(text));
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java has SHA-1", e);
+            throw new IllegalStateException("every JVM provides SHA-1", e);
         }
     }
 }

@@ -2,28 +2,28 @@ package io.stave.server.redis.scripts;
 
 import static io.stave.server.redis.lua.Nil.NIL;
 
+import io.stave.server.redis.lua.LuaState;
 import io.stave.server.redis.lua.LuaString;
-import io.stave.server.redis.lua.Run;
-import io.stave.server.redis.lua.Table;
-import io.stave.server.redis.resp.Output;
+import io.stave.server.redis.lua.LuaTable;
+import io.stave.server.redis.resp.RespOutput;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Turns the reply to a command into a value for a script. */
+/** Converts a command's RESP reply to a Lua value. */
 final class ReplyReader {
 
     private static final int ENTRY_BYTES = 64;
 
-    private final Run run;
+    private final LuaState run;
     private final byte[] reply;
     private int at;
 
-    private ReplyReader(Run run, byte[] reply) {
+    private ReplyReader(LuaState run, byte[] reply) {
         this.run = run;
         this.reply = reply;
     }
 
-    static Object read(Run run, Output out) {
+    static Object read(LuaState run, RespOutput out) {
         return new ReplyReader(run, out.bytes()).read();
     }
 
@@ -43,8 +43,8 @@ final class ReplyReader {
         return text;
     }
 
-    private static Table with(String field, Object value) {
-        Table table = new Table();
+    private static LuaTable with(String field, Object value) {
+        LuaTable table = new LuaTable();
         table.set(field, value);
         return table;
     }
@@ -63,27 +63,27 @@ final class ReplyReader {
             case '$' -> line.equals("-1") ? (Object) false : text(Integer.parseInt(line));
             case '=' -> {
                 LuaString text = text(Integer.parseInt(line));
-                Table parts = with("format", LuaString.of(Arrays.copyOf(text.bytes(), 3)));
+                LuaTable parts = with("format", LuaString.of(Arrays.copyOf(text.bytes(), 3)));
                 parts.set("string", LuaString.of(Arrays.copyOfRange(text.bytes(), 4, text.length())));
                 yield with("verbatim_string", parts);
             }
             case '*' -> line.equals("-1") ? (Object) false : array(Integer.parseInt(line));
             case '%' -> with("map", entries(Integer.parseInt(line), true));
             case '~' -> with("set", entries(Integer.parseInt(line), false));
-            default -> throw new IllegalStateException("a reply of kind " + (char) kind);
+            default -> throw new IllegalStateException("unexpected reply type " + (char) kind);
         };
     }
 
-    private Table array(int size) {
-        Table table = new Table();
+    private LuaTable array(int size) {
+        LuaTable table = new LuaTable();
         for (int i = 1; i <= size; i++) {
             table.set(i, read());
         }
         return table;
     }
 
-    private Table entries(int size, boolean isMap) {
-        Table table = new Table();
+    private LuaTable entries(int size, boolean isMap) {
+        LuaTable table = new LuaTable();
         for (int i = 0; i < size; i++) {
             Object key = read();
             table.set(key, isMap ? read() : true);

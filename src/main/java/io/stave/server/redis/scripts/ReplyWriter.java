@@ -2,35 +2,35 @@ package io.stave.server.redis.scripts;
 
 import static io.stave.server.redis.lua.Nil.NIL;
 
+import io.stave.server.redis.lua.LuaNumbers;
+import io.stave.server.redis.lua.LuaState;
 import io.stave.server.redis.lua.LuaString;
-import io.stave.server.redis.lua.Numbers;
-import io.stave.server.redis.lua.Run;
-import io.stave.server.redis.lua.Table;
+import io.stave.server.redis.lua.LuaTable;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** Turns what a script has returned into a reply. */
+/** Converts a script's return value to a RESP reply. */
 final class ReplyWriter {
 
-    private static final int MOST_DEPTH = 1_000;
+    private static final int MAX_DEPTH = 1_000;
     private static final byte[] END = {'\r', '\n'};
 
-    private final Run run;
+    private final LuaState run;
     private final boolean resp3;
 
-    /** Whether the script has asked for replies in the newer form, and so returns truth values. */
+    /** Whether the script called {@code redis.setresp(3)}, which changes how booleans are returned. */
     private final boolean returnsResp3;
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private int depth;
 
-    private ReplyWriter(Run run, boolean resp3, boolean returnsResp3) {
+    private ReplyWriter(LuaState run, boolean resp3, boolean returnsResp3) {
         this.run = run;
         this.resp3 = resp3;
         this.returnsResp3 = returnsResp3;
     }
 
-    static byte[] write(Run run, Object value, boolean resp3, boolean returnsResp3) {
+    static byte[] write(LuaState run, Object value, boolean resp3, boolean returnsResp3) {
         ReplyWriter writer = new ReplyWriter(run, resp3, returnsResp3);
         run.hold(value);
         writer.write(value);
@@ -55,7 +55,7 @@ final class ReplyWriter {
         out.writeBytes(END);
     }
 
-    private void nothing() {
+    private void nil() {
         line(resp3 ? '_' : '$', resp3 ? "" : "-1");
     }
 
@@ -73,30 +73,30 @@ final class ReplyWriter {
             } else if (returnsResp3) {
                 line(':', "0");
             } else {
-                nothing();
+                nil();
             }
-        } else if (value instanceof Table table) {
-            if (++depth > MOST_DEPTH) {
+        } else if (value instanceof LuaTable table) {
+            if (++depth > MAX_DEPTH) {
                 line('-', "ERR reached lua stack limit");
             } else {
                 write(table);
             }
             depth--;
         } else {
-            nothing();
+            nil();
         }
     }
 
-    private void write(Table table) {
+    private void write(LuaTable table) {
         if (table.get("err") instanceof LuaString text) {
             line('-', text.toString());
         } else if (table.get("ok") instanceof LuaString text) {
             line('+', text.toString());
         } else if (table.get("double") instanceof Double number) {
             if (resp3) {
-                line(',', Numbers.exact(number));
+                line(',', LuaNumbers.exact(number));
             } else {
-                bulk(Numbers.exact(number).getBytes(StandardCharsets.US_ASCII));
+                bulk(LuaNumbers.exact(number).getBytes(StandardCharsets.US_ASCII));
             }
         } else if (table.get("big_number") instanceof LuaString text) {
             if (resp3) {
@@ -104,13 +104,13 @@ final class ReplyWriter {
             } else {
                 bulk(text.toString().replace('\r', ' ').replace('\n', ' ').getBytes(StandardCharsets.UTF_8));
             }
-        } else if (table.get("verbatim_string") instanceof Table parts
+        } else if (table.get("verbatim_string") instanceof LuaTable parts
                 && parts.get("format") instanceof LuaString format
                 && parts.get("string") instanceof LuaString text) {
             verbatim(format, text);
-        } else if (table.get("map") instanceof Table map) {
+        } else if (table.get("map") instanceof LuaTable map) {
             entries(map, true);
-        } else if (table.get("set") instanceof Table set) {
+        } else if (table.get("set") instanceof LuaTable set) {
             entries(set, false);
         } else {
             int count = 0;
@@ -137,7 +137,7 @@ final class ReplyWriter {
         out.writeBytes(END);
     }
 
-    private void entries(Table table, boolean isMap) {
+    private void entries(LuaTable table, boolean isMap) {
         int count = 0;
         for (Object[] next = table.next(NIL); next != null; next = table.next(next[0])) {
             count++;

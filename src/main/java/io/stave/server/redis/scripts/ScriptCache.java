@@ -8,10 +8,10 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The scripts that this node knows, as they are run. The ones that were not used for longest make room for others. */
+/** This node's LRU cache of compiled scripts. */
 final class ScriptCache {
 
-    private static final long MOST_BYTES = HeapBudget.SCRIPT_CACHE.bytes();
+    private static final long MAX_BYTES = HeapBudget.SCRIPT_CACHE.bytes();
 
     /** The size of a cached script, apart from its text and syntax tree. */
     private static final int OVERHEAD = 2_000;
@@ -21,7 +21,7 @@ final class ScriptCache {
     private final Map<String, CompiledScript> byDigest = new HashMap<>();
     private long bytes;
 
-    /** {@return the script with a text, which is read if it is a new one} */
+    /** {@return the script with this source, compiling it if necessary} */
     CompiledScript get(LuaString text) {
         CompiledScript known = find(text);
         if (known != null) {
@@ -38,7 +38,7 @@ final class ScriptCache {
 
     synchronized @Nullable CompiledScript find(String digest) {
         CompiledScript known = byDigest.get(digest.toLowerCase(Locale.ROOT));
-        return known == null ? null : byText.get(known.body()); // which notes that it was used
+        return known == null ? null : byText.get(known.body()); // updates the LRU order
     }
 
     private static long bytes(CompiledScript script) {
@@ -52,7 +52,7 @@ final class ScriptCache {
         byDigest.put(script.digest(), script);
         bytes += bytes(script);
         var oldest = byText.values().iterator();
-        while (bytes > MOST_BYTES && byText.size() > 1) {
+        while (bytes > MAX_BYTES && byText.size() > 1) {
             CompiledScript last = oldest.next();
             oldest.remove();
             byDigest.remove(last.digest());

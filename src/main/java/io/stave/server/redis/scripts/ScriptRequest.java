@@ -14,32 +14,32 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a node has to know to run a script for a client, maybe of another node.
+ * Everything needed to run a script on behalf of a client, which may be connected to another node.
  *
- * @param body the text of the script
- * @param onlyReads whether it may write nothing
- * @param resp3 in which form the client wants the reply
- * @param grant what the client may do
- * @param namespace that he has chosen
+ * @param body the script's source
+ * @param readOnly whether writes are forbidden
+ * @param resp3 whether the reply must be RESP3
+ * @param grant the client's permissions
+ * @param namespace the client's selected namespace
  */
 record ScriptRequest(
         byte[] body,
-        boolean onlyReads,
+        boolean readOnly,
         boolean resp3,
         Grant grant,
         Namespace namespace,
         List<byte[]> keys,
         List<byte[]> arguments) {
 
-    private static final byte FORM = 1;
+    private static final byte FORMAT = 1;
     private static final Right[] RIGHTS = Right.values();
 
     byte[] encode() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
-            out.writeByte(FORM);
+            out.writeByte(FORMAT);
             LengthPrefixed.write(body, out);
-            out.writeBoolean(onlyReads);
+            out.writeBoolean(readOnly);
             out.writeBoolean(resp3);
             out.writeUTF(grant.name());
             out.writeByte(grant.right().ordinal());
@@ -48,7 +48,7 @@ record ScriptRequest(
             write(keys, out);
             write(arguments, out);
         } catch (IOException e) {
-            throw new UncheckedIOException("memory does not fail", e);
+            throw new UncheckedIOException("in-memory stream failed", e);
         }
         return bytes.toByteArray();
     }
@@ -63,8 +63,8 @@ record ScriptRequest(
     static ScriptRequest decode(byte[] encoded) {
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(encoded))) {
             byte form = in.readByte();
-            if (form != FORM) {
-                throw new IllegalArgumentException("this release does not know requests of form " + form);
+            if (form != FORMAT) {
+                throw new IllegalArgumentException("unsupported script request format " + form);
             }
             byte[] body = in.readNBytes(in.readInt());
             boolean onlyReads = in.readBoolean();
@@ -81,7 +81,7 @@ record ScriptRequest(
                     words(in),
                     words(in));
         } catch (IOException e) {
-            throw new IllegalArgumentException("a request for a script is cut off", e);
+            throw new IllegalArgumentException("truncated script request", e);
         }
     }
 

@@ -4,12 +4,12 @@ import io.stave.server.redis.TransactionQueue;
 import io.stave.server.redis.TransactionQueue.QueuedScript;
 import io.stave.server.replica.codec.LengthPrefixed;
 import io.stave.server.replica.codec.OutcomeCodec;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.Result;
@@ -40,7 +40,7 @@ import java.util.function.UnaryOperator;
  *
  * <pre>
  * format = 2 (1), which distinguishes it from a {@link ScriptRequest}
- * the commands and the watched keys, as {@link TransactionForm}, preceded by their length (4)
+ * the commands and the watched keys, as {@link TransactionCodec}, preceded by their length (4)
  * number of scripts (4), then for each: number of commands before it (4), length of its request (4), request
  * </pre>
  */
@@ -61,7 +61,7 @@ public final class ScriptTransaction {
 
     /** {@return the call that executes a queue} */
     public static Call encode(TransactionQueue queue, List<Requirement> watched) {
-        Set<Key> keys = new LinkedHashSet<>();
+        Set<NamespacedKey> keys = new LinkedHashSet<>();
         watched.forEach(requirement -> keys.add(requirement.key()));
         queue.commands().forEach(command -> command.forEachKey(keys::add));
         queue.scripts().forEach(script -> keys.addAll(script.call().keys()));
@@ -79,7 +79,7 @@ public final class ScriptTransaction {
             Outcome outcome = decodeOutcome(answers.get(0));
             for (Result result : outcome.results()) {
                 Value value = result.value();
-                if (value != null && value.isLong()) {
+                if (value != null && value.isChunked()) {
                     service.locate(call.keys().get(0), value); // With shards, all keys share a slot.
                 }
             }
@@ -91,7 +91,7 @@ public final class ScriptTransaction {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             out.writeByte(FORMAT);
-            LengthPrefixed.write(TransactionForm.encode(new Transaction(queue.commands(), watched, false, null)), out);
+            LengthPrefixed.write(TransactionCodec.encode(new Transaction(queue.commands(), watched, false, null)), out);
             out.writeInt(queue.scripts().size());
             for (QueuedScript script : queue.scripts()) {
                 out.writeInt(script.commandsBefore());
@@ -129,7 +129,7 @@ public final class ScriptTransaction {
     }
 
     private Outcome run(ByteBuffer in, UnaryOperator<byte[]> scripts) {
-        Transaction plain = TransactionForm.read(LengthPrefixed.read(in));
+        Transaction plain = TransactionCodec.read(LengthPrefixed.read(in));
         for (int i = 0; i < plain.requirements().size(); i++) {
             Requirement watched = plain.requirements().get(i);
             Outcome found = data.execute(List.of(new Command.Get(watched.key())));

@@ -3,9 +3,9 @@ package io.stave.server.redis.scripts;
 import io.stave.server.redis.lua.LuaString;
 import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
@@ -17,13 +17,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The scripts that {@code SCRIPT LOAD} was given: one record of the service, so that all nodes know them, also after a
- * restart. It has the texts, each behind its length (4), the latest last; the first ones make room for others.
+ * Persists the scripts given to {@code SCRIPT LOAD} in a single internal record, so that they reach all nodes and
+ * survive restarts. The record holds the sources, oldest first, each preceded by its length (4 bytes). The oldest are
+ * evicted when it is full.
  */
 final class StoredScripts {
 
-    private static final Key KEY = Key.ofServers("scripts");
-    private static final int MOST_BYTES = 900 << 10;
+    private static final NamespacedKey KEY = NamespacedKey.clusterRecord("scripts");
+    private static final int MAX_BYTES = 900 << 10;
 
     private StoredScripts() {}
 
@@ -37,7 +38,7 @@ final class StoredScripts {
         return texts;
     }
 
-    /** Completes with the text that has a digest, or null. */
+    /** Completes with the source that has this digest, or null. */
     static CompletableFuture<@Nullable LuaString> find(KeyValueService service, String digest) {
         String wanted = digest.toLowerCase(Locale.ROOT);
         return service.get(KEY, Consistency.QUORUM).thenApply(record -> texts(record).stream()
@@ -47,9 +48,9 @@ final class StoredScripts {
                 .orElse(null));
     }
 
-    /** Adds a text; one that is too long for the record is known to this node alone. */
+    /** Stores a script. One that is too large for the record stays in this node's cache only. */
     static CompletableFuture<@Nullable Void> add(KeyValueService service, byte[] text) {
-        if (Integer.BYTES + text.length > MOST_BYTES) {
+        if (Integer.BYTES + text.length > MAX_BYTES) {
             return CompletableFuture.completedFuture(null);
         }
         return service.get(KEY, Consistency.QUORUM).thenCompose(record -> {
@@ -60,7 +61,7 @@ final class StoredScripts {
             texts.add(text);
             long length =
                     texts.stream().mapToLong(one -> Integer.BYTES + one.length).sum();
-            while (length > MOST_BYTES) {
+            while (length > MAX_BYTES) {
                 length -= Integer.BYTES + texts.remove(0).length;
             }
             ByteBuffer bytes = ByteBuffer.allocate((int) length);
@@ -71,7 +72,7 @@ final class StoredScripts {
                             Consistency.QUORUM)
                     .thenCompose(outcome -> outcome.result().done()
                             ? CompletableFuture.completedFuture(null)
-                            : add(service, text)); // somebody else has added one
+                            : add(service, text)); // lost a race with another update
         });
     }
 

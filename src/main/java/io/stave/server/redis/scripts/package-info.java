@@ -1,4 +1,4 @@
-/** Scripts of Redis clients: the commands for them, what they are run with, and what they may call. */
+/** Redis scripting: the {@code EVAL} commands, the script cache, and the bridge between Lua and Redis commands. */
 @NullMarked
 package io.stave.server.redis.scripts;
 

@@ -47,7 +47,7 @@ public final class OutcomeCodec {
                 write(result.get(), out);
             }
         } catch (IOException e) {
-            throw new UncheckedIOException("memory does not fail", e);
+            throw new UncheckedIOException("writing to memory cannot fail", e);
         }
         return bytes.toByteArray();
     }
@@ -64,8 +64,8 @@ public final class OutcomeCodec {
             if (value == null) {
                 out.writeInt(NO_VALUE);
             } else {
-                ByteBuffer stored = ByteBuffer.allocate(StoredForm.MAX_OVERHEAD + value.bytes().length);
-                StoredForm.encode(value, value.version(), stored);
+                ByteBuffer stored = ByteBuffer.allocate(ValueCodec.MAX_OVERHEAD + value.bytes().length);
+                ValueCodec.encode(value, value.version(), stored);
                 out.writeInt(stored.position());
                 out.write(stored.array(), 0, stored.position());
             }
@@ -79,7 +79,7 @@ public final class OutcomeCodec {
      */
     public static Attempt<Outcome> decode(DataInputStream in) throws IOException {
         if (in.readByte() != VERSION) {
-            throw new IOException("the other node answers in a way that this release does not know");
+            throw new IOException("the peer's response has a format that this release does not support");
         }
         if (in.readBoolean()) {
             String reason = in.readUTF();
@@ -94,13 +94,13 @@ public final class OutcomeCodec {
             long number = in.readLong();
             long version = in.readLong();
             int length = in.readInt();
-            Value value = length == NO_VALUE ? null : StoredForm.decode(ByteBuffer.wrap(in.readNBytes(length)), 0);
+            Value value = length == NO_VALUE ? null : ValueCodec.decode(ByteBuffer.wrap(in.readNBytes(length)), 0);
             results.add(Result.received(status, value, number, version));
         }
         return Attempt.done(new Outcome(applied, failed, results));
     }
 
-    /** A reason that only a later release knows does not prove that nothing was written. */
+    /** An unknown reason from a later release does not prove that nothing was written. */
     private static Reason reason(String name) {
         for (Reason reason : Reason.values()) {
             if (reason.name().equals(name)) {

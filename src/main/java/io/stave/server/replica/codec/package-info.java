@@ -1,4 +1,4 @@
-/** How values lie in the store, and transactions and their answers in a log and on the wire. */
+/** The encodings of stored values, and of transactions and their outcomes in the log and on the wire. */
 @NullMarked
 package io.stave.server.replica.codec;
 

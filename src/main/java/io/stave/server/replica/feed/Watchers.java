@@ -5,7 +5,7 @@ import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.ChangedKeys.ChangedKey;
 import io.stave.server.service.ChangedKeys.Query;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Slots;
@@ -33,55 +33,54 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Watchers {
 
-    /** Somebody who waits costs some KiB with his connection. */
-    private static final int MOST = 100_000;
+    /** Each waiter costs a few KiB, including its connection. */
+    private static final int MAX_WAITERS = 100_000;
 
     /** The maximum bytes of keys in a page, and of the recent changes that are kept in memory. */
-    public static final long MOST_BYTES = HeapBudget.WATCHED_CHANGES.bytes();
+    public static final long MAX_BYTES = HeapBudget.WATCHED_CHANGES.bytes();
 
-    private static final long UNUSED_NANOS = TimeUnit.HOURS.toNanos(1);
+    private static final long IDLE_TIMEOUT_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    private static final int PAUSE_MILLIS = 100;
+    private static final int RETRY_DELAY_MILLIS = 100;
 
-    /** Where the changes come from. */
+    /** The source of the changes. */
     public interface Source {
 
         /**
-         * Has all changes told from now on, by {@link #tell}; to be called as often as somebody asks.
+         * Starts reporting all changes to {@link #publish}. Called for every request.
          *
-         * @return completes with where that begins, or has come to
+         * @return completes with the position that reporting has reached
          */
-        CompletableFuture<Position> follow();
+        CompletableFuture<FeedPosition> follow();
 
         /**
          * Makes all writes that were acknowledged before this call visible to {@link #read}, and passes them to
-         * {@link #tell}. Gives up after a few seconds.
+         * {@link #publish}. Gives up after a few seconds.
          *
          * @return completes with 0 on success, or else with {@link ChangedKeys#lagMillis}
          */
         CompletableFuture<Long> catchUp();
 
         /**
-         * Reads changes of keys that begin with some bytes; fails with a {@link ChangesLostException} if some may be
-         * missing.
+         * Reads the changes of keys with a prefix. Fails with a {@link ChangesLostException} if some may be missing.
          */
-        CompletableFuture<Changed> read(Position after, byte[] prefix, int limit);
+        CompletableFuture<ChangePage> read(FeedPosition after, byte[] prefix, int limit);
     }
 
-    /** Changes that came together, in some slots, and where that has led. */
-    private record Told(Slots slots, List<KeyChange> changes, long bytes, Position behind) {}
+    /** A batch of reported changes in some slots, and the position after it. */
+    private record Published(Slots slots, List<KeyChange> changes, long bytes, FeedPosition behind) {}
 
     /** A request. While it is parked, it has seen all changes of its prefix that the source has reported. */
     private record Waiting(
             long number,
             Query query,
             ByteBuffer prefix,
-            Position after,
+            FeedPosition after,
             long until,
             long lagMillis,
             CompletableFuture<ChangedKeys> answer) {
 
-        Waiting at(Position reached) {
+        Waiting at(FeedPosition reached) {
             return new Waiting(number, query, prefix, reached, until, lagMillis, answer);
         }
 
@@ -105,28 +104,28 @@ public final class Watchers {
     private final CatchUpRounds catchUps;
 
     // Guarded by this.
-    private final ArrayDeque<Told> recent = new ArrayDeque<>();
+    private final ArrayDeque<Published> recent = new ArrayDeque<>();
     private final Map<ByteBuffer, Set<Waiting>> waiting = new HashMap<>();
     private final TreeSet<Waiting> byTime =
             new TreeSet<>(Comparator.comparingLong(Waiting::until).thenComparingLong(Waiting::number));
 
-    /** How many different prefixes of each length there are in {@link #waiting}. */
+    /** The number of distinct prefixes of each length in {@link #waiting}. */
     private final TreeMap<Integer, Integer> lengths = new TreeMap<>();
 
     private long recentBytes;
-    private Position reached = Position.of(0, 0);
+    private FeedPosition reached = FeedPosition.of(0, 0);
 
-    /** Behind it everything is in {@link #recent}. */
-    private Position from = reached;
+    /** {@link #recent} holds all changes after this position. */
+    private FeedPosition from = reached;
 
     private long asked;
     private long numbers;
     private boolean ending;
 
     /**
-     * Creates it.
+     * Creates the registry of waiters.
      *
-     * @param workers ask the source again after a pause
+     * @param workers retry reads of the source after a delay
      */
     public Watchers(Source source, Executor workers) {
         this.source = source;
@@ -135,7 +134,7 @@ public final class Watchers {
     }
 
     /** Completes at the first change, or when the wait times out. */
-    public CompletableFuture<ChangedKeys> ask(Query query) {
+    public CompletableFuture<ChangedKeys> poll(Query query) {
         CompletableFuture<ChangedKeys> answer = new CompletableFuture<>();
         long until = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(query.waitMillis());
         synchronized (this) {
@@ -143,10 +142,10 @@ public final class Watchers {
         }
         then(source.follow(), answer, present -> {
             String cursor = query.after();
-            Position after = cursor == null ? null : Position.decode(cursor, present.id());
+            FeedPosition after = cursor == null ? null : FeedPosition.decode(cursor, present.id());
             then(catchUps.next(), answer, lagMillis -> {
                 ByteBuffer prefix = ByteBuffer.wrap(
-                        Key.of(query.namespace(), query.prefix()).stored());
+                        NamespacedKey.of(query.namespace(), query.prefix()).stored());
                 Waiting one = new Waiting(
                         number(), query, prefix, after == null ? reached() : after, until, lagMillis, answer);
                 if (after == null && query.waitMillis() == 0) { // the request is only for a cursor
@@ -168,7 +167,7 @@ public final class Watchers {
         void take(T result);
     }
 
-    /** Goes on with a result; if there is none, that is the answer. */
+    /** Continues with a result. A failure completes the request. */
     private static <T> void then(CompletableFuture<T> result, CompletableFuture<?> answer, Step<T> step) {
         var unused = result.thenAccept(step::take).exceptionally(failure -> {
             Throwable cause = ServiceException.cause(failure);
@@ -180,15 +179,16 @@ public final class Watchers {
         });
     }
 
-    /** Answers from memory, has him wait, or has the source read. */
+    /** Responds from memory, parks the request, or reads from the source. */
     private void serve(Waiting one) {
-        if (one.answer.isDone() || remembers(one)) {
+        if (one.answer.isDone() || serveFromMemory(one)) {
             return;
         }
         then(source.read(one.after, one.prefix.array(), one.query.limit()), one.answer, found -> {
-            if (found.more() || !found.changes().isEmpty() || isOver(one)) {
+            if (found.more() || !found.changes().isEmpty() || isTimedOut(one)) {
                 one.answer.complete(answer(one, found.changes(), found.reached(), found.more()));
-            } else if (one.after.isAtLeast(found.reached())) { // whoever has told more is ahead of who was asked
+            } else if (one.after.isAtLeast(
+                    found.reached())) { // the replica that was read lags the one that reports changes
                 then(pause(one), one.answer, this::serve);
             } else {
                 serve(one.at(found.reached()));
@@ -196,10 +196,12 @@ public final class Watchers {
         });
     }
 
-    /** Goes on with the workers: with up to two processors the JDK's default starts a thread for each step. */
+    /**
+     * Continues on the workers, because with up to two processors the JDK's default executor starts a thread per task.
+     */
     private CompletableFuture<Waiting> pause(Waiting one) {
         return new CompletableFuture<Waiting>()
-                .completeOnTimeout(one, PAUSE_MILLIS, TimeUnit.MILLISECONDS)
+                .completeOnTimeout(one, RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS)
                 .thenApplyAsync(paused -> paused, workers);
     }
 
@@ -207,15 +209,15 @@ public final class Watchers {
         then(CompletableFuture.completedFuture(one), one.answer, this::serve);
     }
 
-    /** Answers from memory, or has him wait there; false if the source must be asked. */
-    private boolean remembers(Waiting one) {
+    /** Responds from memory or parks the request. Returns false if the source must be read. */
+    private boolean serveFromMemory(Waiting one) {
         ChangedKeys found;
         synchronized (this) {
             if (!one.after.isAtLeast(from)) {
                 return false;
             }
             found = recent(one);
-            if (found.changes().isEmpty() && !isOver(one)) {
+            if (found.changes().isEmpty() && !isTimedOut(one)) {
                 add(one);
                 return true;
             }
@@ -224,13 +226,13 @@ public final class Watchers {
         return true;
     }
 
-    private boolean isOver(Waiting one) {
+    private boolean isTimedOut(Waiting one) {
         return ending || one.until - System.nanoTime() <= 0;
     }
 
     private void add(Waiting one) {
-        if (byTime.size() >= MOST) {
-            throw new ServiceException(Reason.BUSY, "too many wait for changes already; try again later");
+        if (byTime.size() >= MAX_WAITERS) {
+            throw new ServiceException(Reason.BUSY, "too many requests are waiting for changes; try again later");
         }
         byTime.add(one);
         waiting.computeIfAbsent(one.prefix, prefix -> {
@@ -252,11 +254,11 @@ public final class Watchers {
         }
     }
 
-    /** What is remembered behind his position. */
+    /** The cached changes after the request's position. */
     private ChangedKeys recent(Waiting one) {
-        ArrayDeque<Told> newer = new ArrayDeque<>();
-        for (Iterator<Told> latest = recent.descendingIterator(); latest.hasNext(); ) {
-            Told told = latest.next();
+        ArrayDeque<Published> newer = new ArrayDeque<>();
+        for (Iterator<Published> latest = recent.descendingIterator(); latest.hasNext(); ) {
+            Published told = latest.next();
             if (one.after.isAtLeast(told.behind)) {
                 break;
             }
@@ -265,18 +267,18 @@ public final class Watchers {
         return page(one, newer);
     }
 
-    /** Fills an answer. It ends between two places of a slot, for a position cannot say more. */
-    private ChangedKeys page(Waiting one, Iterable<Told> newer) {
+    /** Builds a page. It ends only between versions, since a position cannot point inside one. */
+    private ChangedKeys page(Waiting one, Iterable<Published> newer) {
         List<KeyChange> found = new ArrayList<>();
         long bytes = 0;
-        Position until = one.after;
-        for (Told told : newer) {
+        FeedPosition until = one.after;
+        for (Published told : newer) {
             long place = Long.MIN_VALUE;
             for (KeyChange change : told.changes) {
                 if (change.place() <= one.after.of(change.key()) || !startsWith(change.key(), one.prefix)) {
                     continue;
                 }
-                if ((found.size() >= one.query.limit() || bytes > MOST_BYTES) && change.place() != place) {
+                if ((found.size() >= one.query.limit() || bytes > MAX_BYTES) && change.place() != place) {
                     return answer(one, found, place == Long.MIN_VALUE ? until : until.and(told.slots, place), true);
                 }
                 found.add(change);
@@ -288,38 +290,35 @@ public final class Watchers {
         return answer(one, found, one.after.and(reached), false);
     }
 
-    private static boolean startsWith(Key key, ByteBuffer prefix) {
+    private static boolean startsWith(NamespacedKey key, ByteBuffer prefix) {
         int length = prefix.remaining();
         return key.stored().length >= length
                 && ByteBuffer.wrap(key.stored(), 0, length).equals(prefix);
     }
 
-    private static ChangedKeys answer(Waiting to, List<KeyChange> changes, Position reached, boolean more) {
+    private static ChangedKeys answer(Waiting to, List<KeyChange> changes, FeedPosition reached, boolean more) {
         int prefixLength = to.query.namespace().prefix().length;
         List<ChangedKey> shown = new ArrayList<>(changes.size());
         for (KeyChange change : changes) {
-            shown.add(change.shown(prefixLength));
+            shown.add(change.toClientChange(prefixLength));
         }
-        return new ChangedKeys(shown, reached.encode(), more || !reached.isWhole(), to.lagMillis);
+        return new ChangedKeys(shown, reached.encode(), more || !reached.isConsistent(), to.lagMillis);
     }
 
-    // ---- for the source
+    // ---- called by the source
 
-    /** Up to where everything was told. */
-    public synchronized Position reached() {
+    /** The position up to which all changes have been reported. */
+    public synchronized FeedPosition reached() {
         return reached;
     }
 
-    /** Whether somebody waits, or has asked within the last hour. */
+    /** Whether a request is waiting or has arrived within the last hour. */
     public synchronized boolean isWanted() {
-        return !byTime.isEmpty() || System.nanoTime() - asked < UNUSED_NANOS;
+        return !byTime.isEmpty() || System.nanoTime() - asked < IDLE_TIMEOUT_NANOS;
     }
 
-    /**
-     * Begins at a position: what is told next comes behind it. Forgets all there was; those who wait are answered by
-     * the source.
-     */
-    public void begin(Position at) {
+    /** Restarts reporting at a position. Clears the cache and serves the parked requests from the source. */
+    public void begin(FeedPosition at) {
         List<Waiting> all;
         synchronized (this) {
             all = List.copyOf(byTime);
@@ -333,17 +332,17 @@ public final class Watchers {
     }
 
     /**
-     * Remembers changes, and answers those who wait for them.
+     * Caches changes and completes the requests that wait for them.
      *
-     * @param all that keys in these slots have had behind {@code after} and up to {@code place}, by ascending places
-     * @param whole up to which place there are newer ones of those that were left out
+     * @param all every change in these slots after {@code after} and up to {@code place}, in order
+     * @param whole the version by which the replacements of all omitted changes have appeared
      */
-    public void tell(Slots slots, long after, List<KeyChange> all, long place, long whole) {
+    public void publish(Slots slots, long after, List<KeyChange> all, long place, long whole) {
         Map<Waiting, ChangedKeys> answers = new HashMap<>();
         synchronized (this) {
-            Position before = reached;
+            FeedPosition before = reached;
             if (before.of(slots) < after) {
-                return; // it has begun anew meanwhile
+                return; // reporting has been restarted in the meantime
             }
             List<KeyChange> changes = all.stream()
                     .filter(change -> change.place() > before.of(change.key()))
@@ -352,7 +351,7 @@ public final class Watchers {
             if (changes.isEmpty()) {
                 return;
             }
-            Told told = new Told(
+            Published told = new Published(
                     slots, changes, changes.stream().mapToLong(KeyChange::bytes).sum(), reached);
             recent.add(told);
             recentBytes += told.bytes;
@@ -370,8 +369,8 @@ public final class Watchers {
                     answers.put(one, found);
                 }
             }
-            while (recentBytes > MOST_BYTES && recent.size() > 1) {
-                Told oldest = recent.remove();
+            while (recentBytes > MAX_BYTES && recent.size() > 1) {
+                Published oldest = recent.remove();
                 recentBytes -= oldest.bytes;
                 from = oldest.behind;
             }
@@ -380,12 +379,12 @@ public final class Watchers {
     }
 
     /** Completes the requests whose wait has timed out. To be called several times per second. */
-    public void endLate() {
+    public void completeTimedOut() {
         List<Waiting> late = new ArrayList<>();
         boolean stopping;
         synchronized (this) {
             stopping = ending;
-            while (!byTime.isEmpty() && isOver(byTime.first())) {
+            while (!byTime.isEmpty() && isTimedOut(byTime.first())) {
                 Waiting one = byTime.first();
                 remove(one);
                 late.add(one.at(one.after.and(reached)));
@@ -400,11 +399,11 @@ public final class Watchers {
         }
     }
 
-    /** From now on nobody waits. */
+    /** Completes all waits, and lets no new request wait. */
     public void endWaits() {
         synchronized (this) {
             ending = true;
         }
-        endLate();
+        completeTimedOut();
     }
 }

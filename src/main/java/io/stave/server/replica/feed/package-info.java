@@ -1,7 +1,4 @@
-/**
- * Changes on their way to those who wait for them: who has come how far, and who is to hear of what. Knows nothing of
- * where they come from.
- */
+/** The change feed's positions and waiting requests, independent of where the changes come from. */
 @NullMarked
 package io.stave.server.replica.feed;
 

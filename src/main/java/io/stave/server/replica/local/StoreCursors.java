@@ -2,15 +2,15 @@ package io.stave.server.replica.local;
 
 import io.stave.Changes;
 import io.stave.Stave;
-import io.stave.server.replica.feed.Position;
+import io.stave.server.replica.feed.FeedPosition;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.Slots;
 
 /**
- * Translates between the cursors of a single server's clients and the feed's {@link Position}s. A cursor is a position,
- * a separator, and the store's resume token for it, so the store refuses one from another history. The bare positions
- * that release 0.3 handed out are still accepted. A client that has kept a cursor can compare it with a later one, also
- * a cluster's.
+ * Translates between the cursors of a single server's clients and the feed's {@link FeedPosition}s. A cursor is a
+ * position, a separator, and the store's resume token for it, so the store refuses one from another history. The bare
+ * positions that release 0.3 handed out are still accepted. A client that has kept a cursor can compare it with a later
+ * one, also a cluster's.
  */
 public final class StoreCursors {
 
@@ -35,8 +35,8 @@ public final class StoreCursors {
 
     /** Compares the positions of two cursors; only the server can compare their histories. */
     public static Relation relate(String cursor, String known) {
-        Position next = Position.parse(cursor);
-        Position previous = Position.parse(known);
+        FeedPosition next = FeedPosition.parse(cursor);
+        FeedPosition previous = FeedPosition.parse(known);
         long recoveries = next.id() - previous.id();
         if (recoveries == 0) {
             return next.isAtLeast(previous) ? Relation.REACHED : Relation.BEHIND;
@@ -49,22 +49,22 @@ public final class StoreCursors {
      * current position with the known token, if there is one.
      */
     public static String historyProbe(String current, String known) {
-        int separator = known.indexOf(Position.TOKEN_SEPARATOR);
-        return Position.parse(current).encode() + (separator < 0 ? "" : known.substring(separator));
+        int separator = known.indexOf(FeedPosition.TOKEN_SEPARATOR);
+        return FeedPosition.parse(current).encode() + (separator < 0 ? "" : known.substring(separator));
     }
 
-    /** The id in the positions of a store; the first half of its own is enough. */
+    /** The id in a store's positions. The first half of the store's id is enough. */
     static long id(Stave store) {
         return Long.parseUnsignedLong(store.changes(ALL).storeId(), 0, 2 * Long.BYTES, 16);
     }
 
     /**
-     * Has the store verify the token in a query's cursor, and removes it. Only its history counts, not its age or its
-     * position: {@link #historyProbe} relies on that.
+     * Verifies the token in a query's cursor and removes it. Only its history matters, not its age or position:
+     * {@link #historyProbe} relies on that.
      */
     static ChangedKeys.Query toPosition(Stave store, ChangedKeys.Query query) {
         String cursor = query.after();
-        int separator = cursor == null ? -1 : cursor.indexOf(Position.TOKEN_SEPARATOR);
+        int separator = cursor == null ? -1 : cursor.indexOf(FeedPosition.TOKEN_SEPARATOR);
         if (cursor == null || separator < 0) {
             return query;
         }
@@ -80,10 +80,10 @@ public final class StoreCursors {
 
     /** Adds the token to the cursor of a response. */
     static ChangedKeys toToken(Stave store, ChangedKeys found) {
-        long version = Position.decode(found.cursor(), id(store)).of(Slots.ALL);
+        long version = FeedPosition.decode(found.cursor(), id(store)).of(Slots.ALL);
         // Without deletes no version is too old: the next request reports if changes are lost.
         try (Changes.Cursor changes = store.changes(ALL).putsOnly().after(version)) {
-            String cursor = found.cursor() + Position.TOKEN_SEPARATOR + changes.token();
+            String cursor = found.cursor() + FeedPosition.TOKEN_SEPARATOR + changes.token();
             return new ChangedKeys(found.changes(), cursor, found.more(), found.lagMillis());
         }
     }

@@ -5,15 +5,15 @@ import io.stave.Changes;
 import io.stave.ChangesLostException;
 import io.stave.Snapshot;
 import io.stave.Stave;
-import io.stave.server.replica.codec.StoredForm;
-import io.stave.server.replica.feed.Changed;
+import io.stave.server.replica.codec.ValueCodec;
+import io.stave.server.replica.feed.ChangePage;
+import io.stave.server.replica.feed.FeedPosition;
 import io.stave.server.replica.feed.KeyChange;
-import io.stave.server.replica.feed.Position;
-import io.stave.server.replica.feed.Readers;
+import io.stave.server.replica.feed.ReaderCache;
 import io.stave.server.replica.feed.Watchers;
 import io.stave.server.runtime.DaemonThreads;
 import io.stave.server.service.ChangedKeys;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
@@ -30,8 +30,8 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of a server's own store. One thread follows it for all clients. It ends when nobody has asked for an
- * hour, so that the store need not keep deletes any longer than it has to.
+ * The change feed of a standalone server. One thread follows the store for all clients. It stops after an hour without
+ * requests, so that the store does not retain tombstones longer than necessary.
  */
 final class StoreFeed implements Watchers.Source, AutoCloseable {
 
@@ -47,8 +47,8 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
     private final Executor workers;
     private final CountDownLatch closing = new CountDownLatch(1);
     private final Watchers watchers;
-    private final Readers<Reader> readers = new Readers<>();
-    private final Readers<Reader> readersOfValues = new Readers<>();
+    private final ReaderCache<Reader> readers = new ReaderCache<>();
+    private final ReaderCache<Reader> readersOfValues = new ReaderCache<>();
 
     /** The latest catch-up; {@link Watchers} runs one at a time. */
     private volatile @Nullable Target target;
@@ -60,10 +60,10 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
     private boolean running;
 
     /**
-     * Creates it; nothing runs before somebody asks.
+     * Creates the feed, which starts with the first request.
      *
-     * @param store the store as it is now
-     * @param versions gives the version by which clients know a change
+     * @param store supplies the current store
+     * @param versions maps a change to its client-visible version
      */
     StoreFeed(Supplier<Stave> store, ToLongFunction<Change> versions, Executor workers) {
         this.store = store;
@@ -94,36 +94,36 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
     private CompletableFuture<ChangedKeys> find(ChangedKeys.Query query) {
         String after = query.after();
         return query.valueBytes() == 0 || after == null
-                ? watchers.ask(query)
+                ? watchers.poll(query)
                 : CompletableFuture.supplyAsync(() -> readValues(query, after), workers);
     }
 
     /**
-     * From the disk, where each change has its own value: so whoever takes them over never has a part of a batch,
-     * however often its keys are written.
+     * Reads from disk, where each change has its own value. So a follower never ends up with part of a batch, however
+     * often its keys are rewritten.
      */
     private ChangedKeys readValues(ChangedKeys.Query query, String after) {
-        byte[] prefix = Key.of(query.namespace(), query.prefix()).stored();
-        store.get().sync(); // else what a list has shown might not be among the changes yet
-        Position from = Position.decode(after, StoreCursors.id(store.get()));
-        Changed found = read(readersOfValues, from, prefix, query.limit(), query.valueBytes());
+        byte[] prefix = NamespacedKey.of(query.namespace(), query.prefix()).stored();
+        store.get().sync(); // otherwise keys that a listing returned might not be in the feed yet
+        FeedPosition from = FeedPosition.decode(after, StoreCursors.id(store.get()));
+        ChangePage found = read(readersOfValues, from, prefix, query.limit(), query.valueBytes());
         int prefixLength = query.namespace().prefix().length;
         return new ChangedKeys(
                 found.changes().stream()
-                        .map(change -> change.shown(prefixLength))
+                        .map(change -> change.toClientChange(prefixLength))
                         .toList(),
                 found.reached().encode(),
                 found.more());
     }
 
     @Override
-    public CompletableFuture<Position> follow() {
+    public CompletableFuture<FeedPosition> follow() {
         return CompletableFuture.supplyAsync(this::start, workers);
     }
 
-    private synchronized Position start() {
+    private synchronized FeedPosition start() {
         if (!running && closing.getCount() > 0) {
-            // Has the store keep deletes before a cursor is handed out: it may be closed before the thread runs.
+            // Turn on tombstone retention before handing out a cursor: the store may be closed before the thread runs.
             store.get().changes(ALL).after(0).close();
             watchers.begin(present());
             DaemonThreads.create("stave-watch", this::run).start();
@@ -164,27 +164,27 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
         }
     }
 
-    private Position present() {
+    private FeedPosition present() {
         Stave present = store.get();
         try (Snapshot now = present.snapshot()) {
-            return Position.of(StoreCursors.id(present), now.version());
+            return FeedPosition.of(StoreCursors.id(present), now.version());
         }
     }
 
     private KeyChange change(Change change) {
         byte[] stored = change.value();
         return new KeyChange(
-                Key.ofStored(change.key()),
+                NamespacedKey.ofStored(change.key()),
                 change.version(),
                 versions.applyAsLong(change),
                 change.deleted(),
                 change.expiry() == null ? Value.NEVER : change.expiry().toEpochMilli(),
-                stored == null ? null : StoredForm.decode(ByteBuffer.wrap(stored), change.version()));
+                stored == null ? null : ValueCodec.decode(ByteBuffer.wrap(stored), change.version()));
     }
 
-    // ---- for those who come from further back
+    // ---- cursors older than the cache
 
-    /** Reads one page after the other. */
+    /** Reads consecutive pages from disk. */
     private final class Reader {
         private final Stave from;
         private final Changes.Cursor changes;
@@ -196,15 +196,15 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
             this.changes = (values ? all : all.keysOnly()).after(after);
         }
 
-        Changed read(Position after, int limit, int valueBytes) {
+        ChangePage read(FeedPosition after, int limit, int valueBytes) {
             List<KeyChange> found = new ArrayList<>();
             long bytes = 0;
             long left = valueBytes;
-            while (found.size() < limit && bytes < Watchers.MOST_BYTES) {
+            while (found.size() < limit && bytes < Watchers.MAX_BYTES) {
                 Change change = next == null ? changes.next(Duration.ZERO) : next;
                 next = null;
                 if (change == null) {
-                    return new Changed(found, after.and(Slots.ALL, changes.version()), false);
+                    return new ChangePage(found, after.and(Slots.ALL, changes.version()), false);
                 }
                 KeyChange shown = change(change);
                 long length = shown.value() == null ? 0 : shown.value().bytes().length;
@@ -220,31 +220,31 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
             long reached = next == null
                     ? changes.version()
                     : found.get(found.size() - 1).place();
-            return new Changed(found, after.and(Slots.ALL, reached), next != null);
+            return new ChangePage(found, after.and(Slots.ALL, reached), next != null);
         }
     }
 
     @Override
-    public CompletableFuture<Changed> read(Position after, byte[] prefix, int limit) {
+    public CompletableFuture<ChangePage> read(FeedPosition after, byte[] prefix, int limit) {
         return CompletableFuture.supplyAsync(() -> read(readers, after, prefix, limit, 0), workers);
     }
 
-    /** Reads a page, with so many bytes of values if that is not 0. */
-    private Changed read(Readers<Reader> known, Position after, byte[] prefix, int limit, int valueBytes) {
+    /** Reads a page, with up to {@code valueBytes} of values. */
+    private ChangePage read(ReaderCache<Reader> known, FeedPosition after, byte[] prefix, int limit, int valueBytes) {
         Stave present = store.get();
         long place = after.of(Slots.ALL);
         Reader reader = known.take(prefix, place);
         if (reader == null || reader.from != present) {
             reader = new Reader(present, prefix, place, valueBytes > 0);
         }
-        Changed found = reader.read(after, limit, valueBytes);
-        if (found.more() || valueBytes > 0) { // who follows with values is soon back
+        ChangePage found = reader.read(after, limit, valueBytes);
+        if (found.more() || valueBytes > 0) { // a follower with values polls again soon
             known.keep(prefix, found.reached().of(Slots.ALL), reader);
         }
         return found;
     }
 
-    // ---- the thread
+    // ---- the feed thread
 
     private void run() {
         while (isWanted()) {
@@ -252,11 +252,11 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
                     store.get().changes(ALL).keysOnly().after(watchers.reached().of(Slots.ALL))) {
                 follow(changes);
             } catch (ChangesLostException e) {
-                // The store has dropped what was to come, for want of space perhaps. All who wait are told by the disk.
+                // The store has dropped pending changes, perhaps for lack of space. Waiters are served from disk.
                 watchers.begin(present());
                 completeTarget();
             } catch (RuntimeException | OutOfMemoryError e) {
-                pause(); // the store is being opened again
+                pause(); // the store is being reopened
             }
         }
     }
@@ -275,16 +275,16 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
             // The cursor's version reaches the head only when it runs out of changes, so find that out before blocking.
             next = changes.next(next == null && found.isEmpty() ? TICK : Duration.ZERO);
             if (changes.version() > told) {
-                watchers.tell(Slots.ALL, told, found, changes.version(), changes.version());
+                watchers.publish(Slots.ALL, told, found, changes.version(), changes.version());
                 told = changes.version();
                 found = new ArrayList<>();
                 completeTarget();
             }
-            if (next != null && !Key.ofStored(next.key()).isOfService()) {
+            if (next != null && !NamespacedKey.ofStored(next.key()).isInternal()) {
                 found.add(change(next));
             }
             if (System.nanoTime() - looked >= TICK.toNanos()) {
-                watchers.endLate();
+                watchers.completeTimedOut();
                 readers.tidy();
                 readersOfValues.tidy();
                 looked = System.nanoTime();
@@ -296,12 +296,12 @@ final class StoreFeed implements Watchers.Source, AutoCloseable {
         try {
             boolean unused = closing.await(TICK.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
-            // Nobody has a reason to.
+            // This thread is never interrupted.
         }
-        watchers.endLate();
+        watchers.completeTimedOut();
     }
 
-    /** From now on nobody waits. */
+    /** Completes all waits, and lets no new request wait. */
     void endWaits() {
         watchers.endWaits();
     }

@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which thread writes the next batch of a {@link LocalLog}, and ensures that only one does at a time.
+ * Decides which thread writes the next batch of a {@link LocalWriteQueue}, and ensures that only one does at a time.
  *
  * <p>Normally that is a dedicated writer thread. Without fsync, however, a batch takes less time than waking that
  * thread, so the role is lent to the event loop that submitted the first request; the loop writes once it has read its

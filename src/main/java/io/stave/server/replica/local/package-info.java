@@ -1,6 +1,6 @@
 /**
- * A server on its own: {@link io.stave.server.replica.local.LocalStore} is the service, and its store the log. It also
- * tells clients of the latest changes.
+ * The standalone server: its service, {@link io.stave.server.replica.local.StandaloneService}, its write queue and its
+ * change feed.
  */
 @NullMarked
 package io.stave.server.replica.local;

@@ -1,6 +1,6 @@
 /**
- * Runs the scripts of clients on the newest data, and has those take turns who change the same keys:
- * {@link io.stave.server.replica.procedures.Procedures}.
+ * Runs client scripts optimistically on the latest data, with key locks to avoid conflicts:
+ * {@link io.stave.server.replica.procedures.ProcedureRunner}.
  */
 @NullMarked
 package io.stave.server.replica.procedures;

@@ -1,6 +1,6 @@
 'use strict';
 
-/* Makes the description of the HTTP API readable. All that is said on the page stands in openapi.json. */
+/* Renders the HTTP API reference. All of its content comes from openapi.json. */
 
 const METHODS = ['get', 'put', 'post', 'delete'];
 const $ = id => document.getElementById(id);
@@ -15,12 +15,12 @@ function node(name, attributes = {}, ...children) {
   return made;
 }
 
-/** Text, in which `this` is code. */
+/** Renders text, with `backticks` as code. */
 function prose(text = '') {
   return text.split('`').map((part, i) => i % 2 ? node('code', {}, part) : part);
 }
 
-/** The part itself, or what it refers to. */
+/** Resolves a $ref, if there is one. */
 function follow(part) {
   return part.$ref
     ? part.$ref.slice(2).split('/').reduce((found, step) => found[step], description)
@@ -35,7 +35,7 @@ function type(schema) {
   return name === 'array' ? `list of ${type(items)}s` : [name, format].flat().filter(Boolean).join(', ');
 }
 
-/** The fields of JSON, and theirs below them. */
+/** Renders the fields of a schema recursively. */
 function fields(schema) {
   const {properties, items, oneOf} = follow(schema);
   if (items || oneOf) {
@@ -59,7 +59,7 @@ function table(heads, rows) {
 
 function parameter({name, in: place, description: text, schema, example}) {
   const {enum: values, default: usual} = schema;
-  const more = [text, values && `One of \`${values.join('`, `')}\`.`, usual && `\`${usual}\` if left out.`,
+  const more = [text, values && `One of \`${values.join('`, `')}\`.`, usual && `Default: \`${usual}\`.`,
     example && `For example \`${example}\`.`];
   return [[node('code', {}, name)], place, prose(more.filter(Boolean).join(' '))];
 }
@@ -77,13 +77,13 @@ function operation(path, method, {operationId, summary, description: text, param
   return node('details', {id: operationId},
     node('summary', {}, node('b', {class: 'method'}, method.toUpperCase()), ' ', node('code', {}, path), ' ',
       node('span', {}, summary)),
-    node('p', {}, prose(text), head ? [' ', node('code', {}, 'HEAD'), ' gives the headers alone.'] : []),
+    node('p', {}, prose(text), head ? [' ', node('code', {}, 'HEAD'), ' returns only the headers.'] : []),
     example ? node('pre', {}, example.replaceAll('http://localhost:7379', location.origin)) : '',
     parameters.length ? [node('h3', {}, 'Parameters and headers'),
       table(['Name', 'In', 'Meaning'], parameters.map(follow).map(parameter))] : '',
     requestBody
       ? [node('h3', {}, 'Body'), node('p', {}, prose(requestBody.description)), json(requestBody.content)] : '',
-    node('h3', {}, 'Answers'),
+    node('h3', {}, 'Responses'),
     table(['Status', 'Meaning'], Object.entries(responses).map(response)));
 }
 
@@ -93,19 +93,19 @@ function show() {
     node('section', {}, node('h2', {}, 'HTTP API'), node('p', {}, prose(info.description)),
       Object.values(components.securitySchemes).map(scheme =>
         node('p', {}, prose(scheme.description))),
-      node('p', {}, node('a', {href: 'api/v1/openapi.json'}, 'openapi.json'), ' says the same to programs.')),
+      node('p', {}, node('a', {href: 'api/v1/openapi.json'}, 'openapi.json'), ' is the machine-readable version.')),
     ...tags.map(tag => node('section', {}, node('h2', {}, tag.name),
       Object.entries(paths).flatMap(([path, item]) => METHODS
         .filter(method => item[method] && item[method].tags.includes(tag.name))
         .map(method => operation(path, method, item[method], method === 'get' && item.head))))),
     node('section', {id: 'errors'}, node('h2', {}, 'Errors'),
-      node('p', {}, 'Each is JSON:'), fields(components.schemas.Error),
+      node('p', {}, 'Every error has a JSON body:'), fields(components.schemas.Error),
       table(['Status', 'Code', 'What to do'], Object.entries(errors).flatMap(([status, codes]) =>
         Object.entries(codes).map(([code, advice]) => [status, [node('code', {}, code)], prose(advice)])))));
   open();
 }
 
-/** Shows the operation that the address names. */
+/** Expands the operation named in the URL fragment. */
 function open() {
   const named = location.hash && $(location.hash.slice(1));
   if (named) {

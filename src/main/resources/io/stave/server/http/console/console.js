@@ -1,8 +1,8 @@
 'use strict';
 
 /*
- * The console: an overview of the server, and a view of its keys. Where it stands is in the address behind the #, so
- * that links and the browser's way back work. What users have stored gets into the page as text, never as HTML.
+ * The web console: a server overview and a key browser. The view state is kept in the URL fragment, so that links
+ * and the back button work. Stored data is always inserted as text, never as HTML.
  */
 
 const PAGE = 100;
@@ -14,7 +14,7 @@ const $ = id => document.getElementById(id);
 
 // ---------- Building the page ----------
 
-/** Makes an element; attributes that are no text, such as functions, become properties. */
+/** Creates an element. Non-string attributes, such as functions, become properties. */
 function node(name, attributes = {}, ...children) {
   const made = name === 'svg' || name === 'path'
     ? document.createElementNS('http://www.w3.org/2000/svg', name)
@@ -30,7 +30,7 @@ function node(name, attributes = {}, ...children) {
   return made;
 }
 
-/** Makes a part of the page like a new one, and touches only what differs: focus and selection stay. */
+/** Patches a DOM subtree in place to match a new one, preserving focus and selection. */
 function renew(old, fresh) {
   if (old.isEqualNode(fresh)) {
     return;
@@ -90,7 +90,7 @@ function sentence(text) {
   return text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? '' : '.');
 }
 
-/** Marks where the user is. */
+/** Marks the current navigation item. */
 function mark(element, isCurrent) {
   if (isCurrent) {
     element.setAttribute('aria-current', 'page');
@@ -106,9 +106,9 @@ function complain(text) {
   }
 }
 
-// ---------- Asking the server ----------
+// ---------- Server requests ----------
 
-/** Sends a request; an answer that is no success is thrown as an error with status, code and ETag. */
+/** Sends a request. An error response is thrown as an Error with a status. */
 async function call(method, path, headers = {}, body = undefined, signal = undefined) {
   const token = sessionStorage.getItem('token');
   const answer = await fetch(path, {
@@ -116,7 +116,7 @@ async function call(method, path, headers = {}, body = undefined, signal = undef
     body,
     signal,
     headers: token ? {...headers, Authorization: 'Bearer ' + token} : headers,
-    // The browser is to ask for no password, and to send none that it knows.
+    // Keep the browser from prompting for a password or sending a cached one.
     credentials: 'omit',
     cache: 'no-store'
   });
@@ -124,7 +124,7 @@ async function call(method, path, headers = {}, body = undefined, signal = undef
     return answer;
   }
   const refusal = await answer.json().catch(() => ({}));
-  const error = new Error(sentence(refusal.message || 'the server answers with status ' + answer.status));
+  const error = new Error(sentence(refusal.message || 'the server returned status ' + answer.status));
   error.status = answer.status;
   if (answer.status === 401) {
     askForToken(token ? 'The server does not know this token.' : '');
@@ -134,10 +134,10 @@ async function call(method, path, headers = {}, body = undefined, signal = undef
 
 const json = async path => (await call('GET', path)).json();
 
-/** Says what went wrong; a request that had no answer at all has no status. */
+/** Shows an error. A request that got no response has no status. */
 function explain(error) {
   if (error.status !== 401) {
-    complain(error.status || !(error instanceof TypeError) ? error.message : 'The server does not answer.');
+    complain(error.status || !(error instanceof TypeError) ? error.message : 'The server is not responding.');
   }
 }
 
@@ -150,7 +150,7 @@ function askForToken(why) {
 
 // ---------- Keys and addresses ----------
 
-// A key is known by its bytes in base64, for it need not be text.
+// Keys are handled in base64, since they may be binary.
 
 function encode(bytes) {
   let characters = '';
@@ -161,7 +161,7 @@ function encode(bytes) {
 const decode = key => Uint8Array.from(atob(key.replaceAll('-', '+').replaceAll('_', '/')), c => c.charCodeAt(0));
 const keyOf = item => item.key64 ?? encode(new TextEncoder().encode(item.key));
 
-/** Text, or null if these bytes are none. If they are only a beginning, the last character may be cut off. */
+/** Decodes text, or returns null for binary data. A prefix may end in a partial character. */
 function text(bytes, isBeginning = false) {
   try {
     const found = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true}).decode(bytes, {stream: isBeginning});
@@ -173,7 +173,7 @@ function text(bytes, isBeginning = false) {
 
 const hex = bytes => Array.from(bytes, byte => byte.toString(16).padStart(2, '0')).join(' ');
 
-/** A key as people read it. */
+/** Formats a key for display. */
 function title(key, longest = Infinity) {
   const bytes = decode(key);
   const found = text(bytes);
@@ -182,7 +182,7 @@ function title(key, longest = Infinity) {
   return shown.length > longest ? shown.slice(0, longest) + '…' : shown;
 }
 
-/** Where the server has a key. What clients take out of paths goes behind the question mark. */
+/** The URL of a key. Keys that path normalization would alter go into the query. */
 function address(namespace, key, more = {}) {
   const parts = text(decode(key))?.split('/');
   const isPath = parts && !parts.some(part => ['', '.', '..'].includes(part));
@@ -190,7 +190,7 @@ function address(namespace, key, more = {}) {
   return 'kv/' + (isPath ? parts.map(encodeURIComponent).join('/') : '') + '?' + parameters;
 }
 
-/** Where this page shows keys: as now, but for what is given. A key takes the place of the changes, unless they are. */
+/** A link to the current key view with some parameters replaced. Selecting a key closes the change feed. */
 function link(changes) {
   const parameters = new URLSearchParams();
   for (const [name, value] of Object.entries({...place(), ...'key' in changes && {follow: null}, ...changes})) {
@@ -219,15 +219,15 @@ function place() {
 
 // ---------- The overview ----------
 
-/** What the user may do, and in which namespaces. */
+/** The user's permission level and namespaces. */
 let rights = {right: 'read', namespaces: ['default']};
 
-/** By how many milliseconds the clock of the server is ahead of the browser's. */
+/** How far the server's clock is ahead of the browser's, in milliseconds. */
 let ahead = 0;
 
 let watching = 0;
 
-/** Shows how the server is, once a second as long as somebody looks. */
+/** Polls the server status while the page is visible. */
 async function watch() {
   const mine = ++watching;
   while (mine === watching && !document.hidden && $('login').hidden) {
@@ -248,7 +248,7 @@ async function watch() {
         return;
       }
       if (error.status === 403) {
-        // A token for one namespace says nothing about the server.
+        // A token for one namespace cannot read the server status.
         $('state').hidden = $('to-overview').hidden = true;
         if (place().view === 'overview') {
           location.replace('#/keys');
@@ -256,7 +256,7 @@ async function watch() {
         return;
       }
       $('state').className = 'bad';
-      $('state').textContent = error.status ? 'In trouble' : 'No answer';
+      $('state').textContent = error.status ? 'Unhealthy' : 'No response';
       $('overview').classList.add('stale');
       if (place().view === 'overview') {
         explain(error);
@@ -284,16 +284,16 @@ function showOverview(status, live) {
   const all = live.requests.reduce((sum, command) => sum + command.per_second, 0);
   const highest = Math.max(0, ...live.requests_per_second);
   renewChildren($('tiles'), [
-    tile('Requests', rate(all) + ' a second', (highest
-      ? 'Up to ' + rate(highest) + ' a second' : 'None') + ' in the last two minutes', chart(live.requests_per_second)),
-    tile('Keys', number(status.keys), (status.cluster ? 'On this node; some' : 'Some') + ' are the server’s own'),
-    tile('Disk', size(disk.used_bytes), size(disk.live_bytes) + ' of it needed'
+    tile('Requests', rate(all) + ' per second', (highest
+      ? 'Up to ' + rate(highest) + ' per second' : 'None') + ' in the last two minutes', chart(live.requests_per_second)),
+    tile('Keys', number(status.keys), (status.cluster ? 'On this node; some' : 'Some') + ' are internal'),
+    tile('Disk', size(disk.used_bytes), size(disk.live_bytes) + ' live'
       + (disk.free_bytes === undefined ? '' : ', ' + size(disk.free_bytes) + ' free')),
     tile('Merges', merges.running ? 'Running' : 'Idle', merges.writes_wait
-      ? 'Writes are slowed down until they are through'
+      ? 'Writes are throttled until merges catch up'
       : merges.count
-        ? number(merges.count) + ' since the start, ' + size(merges.freed_bytes) + ' freed'
-        : 'None since the start')
+        ? number(merges.count) + ' since startup, ' + size(merges.freed_bytes) + ' freed'
+        : 'None since startup')
   ]);
   showNodes(status.cluster ?? [], status.spare_nodes);
   rows('commands', live.requests.map(command => [
@@ -304,7 +304,7 @@ function showOverview(status, live) {
     [command.failed_per_second ? rate(command.failed_per_second) : '–',
       command.failed_per_second ? 'figure bad' : 'figure']
   ]));
-  // Whoever is about to follow a link wants it to stay where it is.
+  // Do not move a link that the user is about to click.
   if (!$('hot').matches(':focus-within') && !(matchMedia('(hover: hover)').matches && $('hot').matches(':hover'))) {
     rows('hot', live.hot_keys.map(hot => [
       [node('a', {class: 'key', href: link({namespace: hot.namespace, prefix: null, within: null, from: null, key: keyOf(hot)})},
@@ -320,7 +320,7 @@ function showOverview(status, live) {
   ]));
 }
 
-/** Fills a table; each cell is its content, its class and the heading that it has on a phone. */
+/** Fills a table; a cell is [content, class, heading on narrow screens]. */
 function rows(id, found) {
   renewChildren($(id), found.map(cells => node('tr', {}, ...cells.map(([content, style, label]) =>
     node('td', {...style && {class: style}, ...label && {'data-label': label}}, content)))));
@@ -344,32 +344,32 @@ function showNodes(members, spare) {
     ? 'Requests wait until more nodes are back.'
     : spare === 0
       ? 'Requests wait if one more node is lost.'
-      : `Requests are answered even if ${spare} more ${spare === 1 ? 'node is' : 'nodes are'} lost.`;
+      : `Requests are served even if ${spare} more ${spare === 1 ? 'node is' : 'nodes are'} lost.`;
   rows('nodes', members.map(member => [
     [member.http && !/^(0\.0\.0\.0|::|\[::\]):/.test(member.http)
       ? node('a', {href: location.protocol + '//' + member.http + '/'}, member.node)
       : member.node, '', 'Node'],
     member.answers
-      ? [member.problem || (member.leads ? 'leads' : member.votes ? 'follows' : 'learns'), member.problem ? 'bad' : '', 'State']
-      : ['does not answer', 'bad', 'State'],
+      ? [member.problem || (member.leads ? 'leader' : member.votes ? 'follower' : 'learner'), member.problem ? 'bad' : '', 'State']
+      : ['unreachable', 'bad', 'State'],
     [!member.answers ? '–'
       : member.behind ? `${number(member.behind)} in the log, ${millis(member.behind_ms)}`
-        : 'nothing', '', 'Behind'],
+        : 'none', '', 'Lag'],
     [size(member.used_bytes), '', 'Used'],
     [size(member.free_bytes), member.short_of_space ? 'bad' : '', 'Free'],
-    [{equal: 'equal', different: 'differs from the others'}[member.data] ?? 'not compared yet',
+    [{equal: 'equal', different: 'differs from its peers'}[member.data] ?? 'not compared yet',
       member.data === 'different' ? 'bad' : '', 'Data']
   ]));
 }
 
 // ---------- Lists of keys ----------
 
-/** For each page of a list where the one before begins, as far as this tab has seen it. */
+/** Maps each visited page's cursor to that of the previous page. */
 const before = new Map();
 
 let listed = '';
 
-/** Searches keys for a text, as far as a page is full or enough have been looked at; null if nobody waits any more. */
+/** Scans keys for a substring until the page is full or the scan limit is reached. Returns null if superseded. */
 async function search(namespace, prefix, within, from, isWanted) {
   const sought = within.toLowerCase();
   const found = {keys: [], cursor: from, searched: 0};
@@ -407,12 +407,12 @@ async function showList(force = false) {
       node('ul', {}, ...page.keys.map(item => node('li', {}, node('a', {class: 'key', 'data-key': keyOf(item)},
         title(keyOf(item), 200))))),
       page.keys.length || within ? ''
-        : node('p', {class: 'note'}, prefix ? 'No key begins so.' : 'There are no keys here.'),
+        : node('p', {class: 'note'}, prefix ? 'No keys have this prefix.' : 'There are no keys here.'),
       within ? node('p', {class: 'note', role: 'status'}, (page.keys.length ? '' : 'None found. ')
         + 'Searched ' + number(page.searched) + (page.searched === 1 ? ' key' : ' keys') + (page.cursor ? '; there are more.' : '.')) : '',
       from || page.cursor ? node('p', {class: 'buttons'},
         from ? before.has(from) ? go(before.get(from), 'Previous page') : go(null, 'First page') : null,
-        page.cursor ? go(page.cursor, within ? 'Search on' : 'Next page') : null) : '');
+        page.cursor ? go(page.cursor, within ? 'Continue search' : 'Next page') : null) : '');
   }
   for (const item of $('list').querySelectorAll('[data-key]')) {
     item.href = link({key: item.dataset.key, new: null});
@@ -422,7 +422,7 @@ async function showList(force = false) {
 
 // ---------- One key ----------
 
-/** As much of an answer as is shown. */
+/** Reads as much of a response as is displayed. */
 async function beginning(answer) {
   const reader = answer.body.getReader();
   const bytes = new Uint8Array(SHOWN_BYTES);
@@ -439,10 +439,10 @@ async function beginning(answer) {
   return {bytes: bytes.subarray(0, length), isWhole: true};
 }
 
-/** Reads the beginning of a value, and what is known about it. */
+/** Reads the start of a value and its metadata. */
 async function read(namespace, key) {
   const path = address(namespace, key);
-  // A browser unpacks no parts: of a packed value it gets all, and reads the beginning.
+  // Browsers cannot decompress a range, so request a compressed value whole and read only its start.
   const answer = await call('GET', path, {Range: 'bytes=0-' + (SHOWN_BYTES - 1)})
     .catch(error => error.status ? Promise.reject(error) : call('GET', path));
   const encoding = answer.headers.get('Content-Encoding');
@@ -495,11 +495,11 @@ async function showKey(message = '') {
     if (error.status !== 404) {
       throw error;
     }
-    parts = [node('p', {}, 'There is no such key any more.')];
+    parts = [node('p', {}, 'This key no longer exists.')];
   }
   if (mine === detailed) {
     $('detail').replaceChildren(back(), heading(key), ...parts.filter(part => part !== null));
-    // From the list to what was opened there; its buttons come next, and not the other keys.
+    // Move focus to the opened key, so that its buttons are next in the tab order.
     if (key !== before || !document.activeElement?.offsetParent) {
       $('detail').querySelector('h2').focus({preventScroll: key !== before && !isPhone()});
     }
@@ -515,7 +515,7 @@ function facts({length, tag, type, encoding, isHash, expires}) {
   return [node('p', {class: 'note'}, [
     isHash ? 'hash' : number(length) + (length === 1 ? ' byte' : ' bytes'),
     isHash ? null : type,
-    encoding && 'packed with ' + encoding,
+    encoding && 'encoded with ' + encoding,
     'version ' + tag.replaceAll('"', ''),
     expires ? 'expires ' + time(expires) : 'does not expire'
   ].filter(fact => fact).join(' · '))];
@@ -532,7 +532,7 @@ function actions(value) {
     }
   }}, 'Download')];
   if (rights.right !== 'read') {
-    if (!value.isHash) { // a text would take the place of its fields
+    if (!value.isHash) { // saving text would replace the hash
       buttons.unshift(node('button', {type: 'button', onclick: () => {
         $('detail').replaceChildren(back(), heading(value.key), editor(value));
         $('detail').querySelector('textarea, input').focus();
@@ -574,7 +574,7 @@ function dump(bytes) {
   return lines.join('\n');
 }
 
-/** Adds line ends and indents to JSON. All else stays as it is: JavaScript would round long numbers. */
+/** Indents JSON without reserializing it, since JavaScript would round large numbers. */
 function indent(shown) {
   try {
     if (typeof JSON.parse(shown) !== 'object') {
@@ -601,12 +601,12 @@ function indent(shown) {
   return out;
 }
 
-// ---------- Changes as they come ----------
+// ---------- Change feed ----------
 
-/** Ends the request for changes when the page shows something else. */
+/** Aborts the change stream when the view changes. */
 let following = null;
 
-/** The events of a stream; an event is one line of JSON, and another one with its cursor. */
+/** Parses server-sent events. Each has a cursor line and a JSON line. */
 async function* events(body) {
   const reader = body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
@@ -617,7 +617,7 @@ async function* events(body) {
   }
 }
 
-/** Shows what is put and deleted from now on, the last first. Not by an EventSource, which would send no token. */
+/** Shows live puts and deletes, newest first. EventSource is not used because it cannot send a token. */
 async function showChanges() {
   const {namespace, prefix} = place();
   const mine = following = new AbortController();
@@ -633,7 +633,7 @@ async function showChanges() {
     try {
       const answer = await call('GET', 'api/v1/changes?' + new URLSearchParams({namespace, prefix}),
         {Accept: 'text/event-stream', ...cursor && {'Last-Event-ID': cursor}}, undefined, mine.signal);
-      state.textContent = 'What is put or deleted from now on appears here.';
+      state.textContent = 'New puts and deletes appear here.';
       for await (const event of events(answer.body)) {
         cursor = event.cursor;
         list.prepend(...event.changes.reverse().map(change => node('li', {},
@@ -649,7 +649,7 @@ async function showChanges() {
         state.textContent = error.message;
         return;
       }
-      state.textContent = 'The server does not answer. Trying again …';
+      state.textContent = 'The server is not responding. Retrying …';
     }
     await new Promise(resolve => setTimeout(resolve, 1000));
   }
@@ -657,7 +657,7 @@ async function showChanges() {
 
 // ---------- Comparing two texts ----------
 
-/** Pairs of a mark and a line: ' ' for lines that both have, '-' for those that go and '+' for those that come. */
+/** A line diff as [mark, line] pairs: ' ' unchanged, '-' removed, '+' added. */
 function difference(before, after) {
   const [old, fresh] = [before.split('\n'), after.split('\n')];
   let start = 0;
@@ -670,7 +670,7 @@ function difference(before, after) {
   }
   const gone = old.slice(start, old.length - end);
   const come = fresh.slice(start, fresh.length - end);
-  // How many lines the rests have in common; of very long ones none.
+  // Longest-common-subsequence table, skipped for very large inputs.
   const common = gone.length * come.length > 4e6 ? null
     : Array.from({length: gone.length + 1}, () => new Uint32Array(come.length + 1));
   for (let i = gone.length - 1; common && i >= 0; i--) {
@@ -693,7 +693,7 @@ function difference(before, after) {
   return [...lines, ...old.slice(old.length - end).map(line => [' ', line])];
 }
 
-/** Shows what differs, with two lines around it. */
+/** Renders a diff with two lines of context. */
 function comparison(before, after) {
   if (before === after) {
     return node('p', {class: 'note'}, 'Nothing has changed.');
@@ -715,12 +715,12 @@ function comparison(before, after) {
 
 // ---------- Changing a key ----------
 
-// Each change says which version it is about, so that nobody overwrites what he has not seen.
+// Every write is conditional on the displayed version, so that unseen changes are never overwritten.
 
 function editor(value) {
   const isNew = value.key === null;
   const old = text(value.bytes);
-  // A text field knows one kind of line end.
+  // A textarea normalizes line endings.
   const crlf = old !== null && /\r\n/.test(old) && !/(^|[^\r])\n|\r(?!\n)/.test(old);
   const isText = old !== null && value.length === value.bytes.length && (crlf || !old.includes('\r'));
   const name = node('input', {autocomplete: 'off', autocapitalize: 'off', spellcheck: false, required: true});
@@ -753,7 +753,7 @@ function editor(value) {
     try {
       const {bytes, type} = await body();
       const headers = {...isNew ? {'If-None-Match': '*'} : {'If-Match': value.tag}, ...type && {'Content-Type': type}};
-      // Without a type of its own, which the browser would send.
+      // An untyped Blob keeps the browser from adding a Content-Type.
       await call('PUT', address(value.namespace, key, expiry.parameter()), headers, new Blob([bytes]));
       if (isNew) {
         history.replaceState(null, '', link({key, new: null}));
@@ -778,18 +778,18 @@ function editor(value) {
     compared);
 }
 
-/** What to say when a change was refused. */
+/** The message for a rejected write. */
 function changed(error, isNew, value) {
   if (error.status !== 412) {
-    return [error.status ? error.message : 'The server does not answer: nobody knows whether this was saved.'];
+    return [error.status ? error.message : 'The server is not responding. The value may or may not have been saved.'];
   }
   return isNew
-    ? ['There is such a key already. Nothing was saved.']
-    : ['Somebody has changed or deleted this key meanwhile. Nothing was saved. Keep a copy of your text, then ',
+    ? ['This key already exists. Nothing was saved.']
+    : ['Another client has changed or deleted this key. Nothing was saved. Keep a copy of your text, then ',
       node('a', {href: link({}), onclick: event => {
         event.preventDefault();
         showKey().catch(explain);
-      }}, 'see what is there now'), '.'];
+      }}, 'view the current value'), '.'];
 }
 
 /** Fields to choose when a key expires. */
@@ -798,7 +798,7 @@ function expiryOf(expires) {
   const choices = [['never', ''], ['in 5 minutes', '5m'], ['in an hour', '1h'], ['in a day', '1d'],
     ['in 30 days', '30d'], ['at another time', 'at']];
   if (expires) {
-    choices.unshift(['at ' + time(expires) + ', as now', 'keep']);
+    choices.unshift(['at ' + time(expires) + ', unchanged', 'keep']);
   }
   const choice = node('select', {onchange: () => {
     at.hidden = choice.value !== 'at';
@@ -812,7 +812,7 @@ function expiryOf(expires) {
       }
       const left = (choice.value === 'keep' ? expires : new Date(at.value).getTime()) - Date.now() - ahead;
       if (!(left > 0)) {
-        throw Object.assign(new Error('This time is past.'), {status: 400});
+        throw Object.assign(new Error('This time is in the past.'), {status: 400});
       }
       return {ttl: left < 1e9 ? Math.ceil(left) + 'ms' : String(Math.ceil(left / 1000))};
     }
@@ -823,7 +823,7 @@ function expiryOf(expires) {
 async function remove(value, button) {
   if (!button.dataset.sure) {
     button.dataset.sure = 'yes';
-    button.textContent = 'Delete it for good?';
+    button.textContent = 'Delete permanently?';
     button.onblur = () => {
       delete button.dataset.sure;
       button.textContent = 'Delete';
@@ -840,14 +840,14 @@ async function remove(value, button) {
     if (error.status !== 404 && error.status !== 412) {
       explain(error);
     }
-    await showKey(error.status === 412 ? 'Somebody has changed this key meanwhile. It was not deleted.' : '')
+    await showKey(error.status === 412 ? 'Another client has changed this key. It was not deleted.' : '')
       .catch(explain);
   }
 }
 
-// ---------- Where everything begins ----------
+// ---------- Startup ----------
 
-/** Shows what the address says. */
+/** Renders the view for the current URL. */
 async function show() {
   const {view, namespace, prefix, within} = place();
   const isKeys = view === 'keys';
@@ -926,7 +926,7 @@ $('find').oninput = () => {
 
 $('find').onsubmit = event => event.preventDefault();
 
-/** The arrows go from key to key. */
+/** Arrow keys move through the list. */
 $('list').onkeydown = event => {
   const step = {ArrowDown: 1, ArrowUp: -1}[event.key];
   const items = [...$('list').querySelectorAll('a')];
@@ -937,7 +937,7 @@ $('list').onkeydown = event => {
   }
 };
 
-/** And back to where one was in the list. */
+/** Escape returns to the list. */
 $('detail').onkeydown = event => {
   if (event.key === 'Escape' && !event.target.closest('form')) {
     itemOf(opened)?.focus();

@@ -16,7 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A hint that was interrupted while it was written is a bad hint or none, never a wrong one. */
+/** Tests that an interrupted write leaves an invalid hint or none, never one that is accepted with wrong content. */
 class HintCrashTest {
 
     private static final List<HintEntry> ENTRIES = new ArrayList<>();
@@ -29,7 +29,7 @@ class HintCrashTest {
     }
 
     @Test
-    void aCrashAnywhereLeavesAWholeHintOrNone() throws Exception {
+    void crashAtAnyPointLeavesCompleteHintOrNone() throws Exception {
         boolean completed = false;
         for (int after = 0; !completed; after++) {
             SimulatedDirectory directory = new SimulatedDirectory();
@@ -47,7 +47,7 @@ class HintCrashTest {
     }
 
     @Test
-    void aFinishedHintWhoseNameWasForcedSurvivesAnyCrash() throws Exception {
+    void finishedHintSurvivesCrashAfterDirectorySync() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, ENTRIES);
         directory.forceNames();
@@ -58,7 +58,7 @@ class HintCrashTest {
     }
 
     @Test
-    void aFailureOfAnyCallLeavesAWholeHintOrNone() throws Exception {
+    void anyIoErrorLeavesCompleteHintOrNone() throws Exception {
         for (Fault fault : List.of(Fault.EIO, Fault.EIO_LATE, Fault.ENOSPC, Fault.SHORT_WRITE)) {
             boolean failed = true;
             int n = 1;
@@ -77,7 +77,7 @@ class HintCrashTest {
     }
 
     @Test
-    void aReadThatFailsIsABadHint() throws Exception {
+    void readErrorIsReportedAsBadHint() throws Exception {
         boolean failed = true;
         int n = 1;
         for (; failed; n++) {
@@ -99,12 +99,12 @@ class HintCrashTest {
     }
 
     @Test
-    void aDamagedLastBlockKeepsTheFirstFromBeingShown() throws Exception {
+    void corruptLastBlockPreventsReturningAnyEntry() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, ENTRIES);
         byte[] bytes = directory.content(HintFile.name(HintEntry.SEGMENT));
         int behind = behindBlocks(bytes);
-        assertTrue(bytes.length - behind > 3 * HintFormat.USUAL_BLOCK, "more than one block");
+        assertTrue(bytes.length - behind > 3 * HintFormat.TARGET_BLOCK, "more than one block");
         bytes[bytes.length - behind - 5] ^= 1;
         directory.damage(HintFile.name(HintEntry.SEGMENT), bytes);
         List<HintEntry> seen = new ArrayList<>();
@@ -113,7 +113,7 @@ class HintCrashTest {
     }
 
     @Test
-    void aLostBlockIsNoticed() throws Exception {
+    void lostBlockIsDetected() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, ENTRIES);
         byte[] bytes = directory.content(HintFile.name(HintEntry.SEGMENT));

@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An entry as tests write and expect it; keys as one character a byte. */
+/** A hint entry as tests write and expect it. Keys are strings with one character per byte. */
 record HintEntry(int kind, int flags, long sequence, int offset, int recordLength, long expiry, String key) {
 
     static final StoreId STORE = new StoreId(0xA1A2A3A4L, 0xB1B2B3B4L);

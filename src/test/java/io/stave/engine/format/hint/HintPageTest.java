@@ -19,7 +19,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code hints/FORMAT.md} shows the hint of the segment in {@code docs/FORMAT.md}, and the golden file is that hint.
+ * Tests that {@code hints/FORMAT.md} and the golden file both show the hint of the example segment in
+ * {@code docs/FORMAT.md}.
  */
 class HintPageTest {
 
@@ -38,12 +39,12 @@ class HintPageTest {
     private static final long PEAR = 0xC76CBA6642C04FC0L;
 
     @Test
-    void thePageShowsTheGoldenFile() throws IOException {
+    void documentedExampleMatchesGoldenFile() throws IOException {
         PageExample.assertShown(PAGE, "hint", Files.readAllBytes(GOLDEN));
     }
 
     @Test
-    void thePageShowsTheHintOfTheSegment() throws IOException {
+    void documentedExampleIsHintOfExampleSegment() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         directory.damage(SegmentNames.segment(SEGMENT.id()), PageExample.bytes(SEGMENT_PAGE, "segment"));
         new HintBuilder(directory, HASH).build(SEGMENT);
@@ -52,7 +53,7 @@ class HintPageTest {
 
     /** Entries of version 1 are in the order of the segment, those of version 3 in that of the keys. */
     @Test
-    void theGoldenFilesOfAllVersionsAreRead() throws Exception {
+    void goldenFilesOfAllVersionsAreReadable() throws Exception {
         HintEntry pear = new HintEntry(1, 1, 42, 132, 37, 1_893_456_000_000L, "pear");
         HintEntry apple = new HintEntry(2, 0, 43, 169, 25, 0, "apple");
         assertRead(GOLDEN_1, List.of(pear, apple));

@@ -24,7 +24,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 
-/** A hint shows all that was written, or nothing: whatever is wrong with it is a {@link BadHintException}. */
+/** Property tests: a hint returns either all its entries or none, and any defect causes a {@link BadHintException}. */
 class HintProperties {
 
     private static final String NAME = HintFile.name(HintEntry.SEGMENT);
@@ -64,12 +64,12 @@ class HintProperties {
     }
 
     @Property(tries = 300)
-    void whatIsWrittenIsRead(@ForAll("entries") List<HintEntry> entries) throws Exception {
+    void entriesRoundTrip(@ForAll("entries") List<HintEntry> entries) throws Exception {
         assertRoundTrip(entries);
     }
 
     @Property(tries = 30)
-    void blocksHoldTheLongestKeys(@ForAll("longEntries") List<HintEntry> entries) throws Exception {
+    void maximumLengthKeysRoundTrip(@ForAll("longEntries") List<HintEntry> entries) throws Exception {
         assertRoundTrip(entries);
     }
 
@@ -91,7 +91,7 @@ class HintProperties {
     }
 
     @Property(tries = 15)
-    void everyFlippedBitIsFoundBeforeAnythingIsShown(@ForAll("entries") List<HintEntry> entries) throws Exception {
+    void everyBitFlipIsDetectedBeforeAnyEntryIsReturned(@ForAll("entries") List<HintEntry> entries) throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, entries);
         byte[] bytes = directory.content(NAME);
@@ -105,7 +105,8 @@ class HintProperties {
     }
 
     @Property(tries = 15)
-    void everyOtherLengthIsFoundBeforeAnythingIsShown(@ForAll("entries") List<HintEntry> entries) throws Exception {
+    void wrongFileLengthIsDetectedBeforeAnyEntryIsReturned(@ForAll("entries") List<HintEntry> entries)
+            throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, entries);
         byte[] bytes = directory.content(NAME);
@@ -145,7 +146,7 @@ class HintProperties {
     }
 
     @Example
-    void aHintOfAnotherSegmentLengthOrDigestIsRefused() throws Exception {
+    void mismatchedSegmentLengthOrDigestIsRejected() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, List.of());
         StoreId store = HintEntry.STORE;
@@ -165,7 +166,7 @@ class HintProperties {
     }
 
     @Example
-    void aNewerVersionIsABadHintAndNoFailure() throws Exception {
+    void newerVersionIsTreatedAsBadHint() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, List.of());
         byte[] bytes = directory.content(NAME);
@@ -179,7 +180,7 @@ class HintProperties {
 
     /** A block that verifies and makes no sense is refused as a whole hint. */
     @Example
-    void whatVerifiesAndMakesNoSenseIsRefused() throws Exception {
+    void invalidContentWithValidChecksumIsRejected() throws Exception {
         HintEntry entry = new HintEntry(1, 0, 5, 64, 100, 0, "key");
         int payload = FileHeader.LENGTH + 8;
         for (int[] change : new int[][] {
@@ -216,7 +217,7 @@ class HintProperties {
     }
 
     @Example
-    void aBlockInAnotherPlaceDoesNotVerify() throws Exception {
+    void misplacedBlockFailsItsChecksum() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         // Two blocks of equal length: each key fills one.
         HintEntry.write(
@@ -237,7 +238,7 @@ class HintProperties {
      * A hint cut off behind a block or an index that is as long as its filter: that verifies, but not as the filter.
      */
     @Example
-    void nothingElseIsTakenForTheFilter() throws Exception {
+    void otherBlocksAreNotMistakenForTheFilter() throws Exception {
         for (String key : List.of("four", "sixsix")) {
             SimulatedDirectory directory = new SimulatedDirectory();
             HintEntry.write(directory, List.of(new HintEntry(1, 0, 5, 64, 100, 0, key)));
@@ -259,7 +260,7 @@ class HintProperties {
     }
 
     @Example
-    void theFilterKnowsEachKeyAndFewOthers() throws Exception {
+    void filterHasNoFalseNegativesAndFewFalsePositives() throws Exception {
         int keys = 20_000;
         List<HintEntry> entries = new ArrayList<>();
         for (int i = 0; i < keys; i++) {
@@ -280,7 +281,7 @@ class HintProperties {
     }
 
     @Example
-    void aFilterOfTooFewExpectedKeysStillKnowsEach() throws IOException, BadHintException {
+    void undersizedFilterHasNoFalseNegatives() throws IOException, BadHintException {
         SimulatedDirectory directory = new SimulatedDirectory();
         List<HintEntry> entries = new ArrayList<>();
         try (HintWriter writer = HintWriter.create(
@@ -299,7 +300,7 @@ class HintProperties {
     }
 
     @Example
-    void theFilterOfASegmentWithoutKeysKnowsNone() throws Exception {
+    void filterOfEmptySegmentMatchesNothing() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, List.of());
         try (HintReader reader = HintEntry.open(directory)) {
@@ -311,7 +312,7 @@ class HintProperties {
     }
 
     @Example
-    void whatCannotBeIsNotWritten() throws IOException {
+    void writerRejectsInvalidEntries() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (HintWriter writer = HintWriter.create(directory, HintEntry.STORE, 7, 1000, 1, false, 1)) {
             for (HintEntry entry : List.of(

@@ -61,7 +61,7 @@ class HintWalkTest {
     }
 
     @Test
-    void showsAllEntriesFromAnOffsetOn() throws IOException, BadHintException {
+    void returnsAllEntriesFromAnOffset() throws IOException, BadHintException {
         List<Integer> offsets = many();
         write(offsets);
         assertEquals(offsets, walk(0));
@@ -73,7 +73,7 @@ class HintWalkTest {
     }
 
     @Test
-    void hintWithoutEntriesShowsNone() throws IOException, BadHintException {
+    void emptyHintReturnsNoEntries() throws IOException, BadHintException {
         write(List.of());
         assertEquals(List.of(), walk(0));
     }
@@ -82,7 +82,7 @@ class HintWalkTest {
      * A hint is sorted by key; a walk that can be resumed shows the order of the segment, whatever that of the keys.
      */
     @Test
-    void entriesComeInTheOrderOfTheSegment() throws IOException, BadHintException {
+    void entriesAreReturnedInSegmentOrder() throws IOException, BadHintException {
         write(List.of(1064, 264, 964));
         assertEquals(List.of(264, 964, 1064), walk(0));
         assertEquals(List.of(964, 1064), walk(265));
@@ -90,7 +90,7 @@ class HintWalkTest {
 
     /** More than are sorted at a time. */
     @Test
-    void longHintIsWalkedOverInSlices() throws IOException, BadHintException {
+    void longHintIsReadInSlices() throws IOException, BadHintException {
         List<Integer> offsets = new ArrayList<>();
         try (HintWriter writer = HintWriter.create(directory, STORE, 7, 1 << 30, 3, false, 600)) {
             for (int i = 600; i > 0; i--) {
@@ -115,7 +115,7 @@ class HintWalkTest {
     }
 
     @Test
-    void whatIsShownBeforeADamagedBlockIsRight() throws IOException {
+    void entriesBeforeACorruptBlockAreCorrect() throws IOException {
         List<Integer> offsets = many();
         write(offsets);
         byte[] content = directory.content(HintFile.name(7));

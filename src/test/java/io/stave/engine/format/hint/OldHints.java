@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/** Hints as releases before sorted ones have written them. */
+/** Writes hints in the unsorted format of earlier releases. */
 public final class OldHints {
 
     private OldHints() {}
@@ -23,7 +23,7 @@ public final class OldHints {
         old.put(HintFormat.header(
                 1, store, segment, header.segmentLength(), header.segmentDigest(), (int) header.entries(), (int)
                         header.filterBytes()));
-        try (HintReader hint = HintReader.openAlone(directory, name)) {
+        try (HintReader hint = HintReader.openStandalone(directory, name)) {
             HintWalk walk = hint.walk(0);
             for (HintCursor entry = walk.next(); entry != null; entry = walk.next()) {
                 int length = HintFormat.entryLength(entry.flags(), entry.keyLength());

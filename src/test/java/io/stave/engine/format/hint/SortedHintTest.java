@@ -25,7 +25,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** A sorted hint is read from any key on, in both directions, as a map that is sorted by unsigned bytes. */
+/** Tests that a sorted hint can be iterated from any key, in both directions, in unsigned byte order. */
 class SortedHintTest {
 
     private final SimulatedDirectory directory = new SimulatedDirectory();
@@ -85,22 +85,22 @@ class SortedHintTest {
 
     /** Keys that differ only behind what the index has of them, or just within that. */
     private byte[] anyLongKey() {
-        byte[] key = new byte[HintIndex.MOST_KEY - 3 + random.nextInt(500)];
+        byte[] key = new byte[HintIndex.MAX_FENCE_KEY - 3 + random.nextInt(500)];
         Arrays.fill(key, (byte) 'k');
         key[0] = (byte) (1 + random.nextInt(3));
         for (int i = 0; i < 4; i++) {
-            key[HintIndex.MOST_KEY - 5 + random.nextInt(key.length - HintIndex.MOST_KEY + 5)]++;
+            key[HintIndex.MAX_FENCE_KEY - 5 + random.nextInt(key.length - HintIndex.MAX_FENCE_KEY + 5)]++;
         }
         return key;
     }
 
     @Test
-    void runIsReadFromAnyKeyOn() throws Exception {
+    void runCanBeReadFromAnyKey() throws Exception {
         assertReadFromAnyKeyOn(this::anyKey);
     }
 
     @Test
-    void runOfLongKeysThatBeginAlikeIsReadFromAnyKeyOn() throws Exception {
+    void longKeysWithCommonPrefixCanBeReadFromAnyKey() throws Exception {
         assertReadFromAnyKeyOn(this::anyLongKey);
     }
 
@@ -127,7 +127,7 @@ class SortedHintTest {
 
     /** Who merges many runs has as many walks. */
     @Test
-    void walkOverLongKeysHoldsNoneOfThem() throws Exception {
+    void iteratorDoesNotRetainLongKeys() throws Exception {
         for (int i = 1; i <= 20; i++) {
             byte[] key = new byte[60_000];
             key[key.length - 1] = (byte) i;
@@ -140,7 +140,7 @@ class SortedHintTest {
             for (byte[] key : keys.keySet()) {
                 int from = Objects.requireNonNull(entry).keyPosition();
                 assertFalse(walk.holdsBlock());
-                LongBlocks.forget(hint);
+                LargeBlockCache.evict(hint);
                 assertArrayEquals(key, Arrays.copyOfRange(walk.bytes(), from, from + key.length));
                 entry = walk.next();
             }
@@ -149,7 +149,7 @@ class SortedHintTest {
 
     /** Of long keys the index has a beginning for each 16 KiB or more. */
     @Test
-    void indexIsSmallHoweverLongKeysAre() throws Exception {
+    void indexStaysSmallWithLongKeys() throws Exception {
         for (int length : new int[] {300, 4_000, 20_000, 65_535}) {
             keys.clear();
             for (int i = 0; i < 8_000_000 / length; i++) {
@@ -169,20 +169,20 @@ class SortedHintTest {
     /** Releases that do not know shortened keys refuse such a hint, and read the segment. */
     @Test
     void onlyShortenedKeysNeedANewerVersion() throws Exception {
-        for (int length : new int[] {HintIndex.MOST_KEY, HintIndex.MOST_KEY + 1}) {
+        for (int length : new int[] {HintIndex.MAX_FENCE_KEY, HintIndex.MAX_FENCE_KEY + 1}) {
             keys.clear();
             keys.put(new byte[length], 1L);
             write();
             int version =
                     HintHeader.read(directory, HintFile.name(HintEntry.SEGMENT)).version();
-            assertEquals(length > HintIndex.MOST_KEY ? 5 : 3, version);
+            assertEquals(length > HintIndex.MAX_FENCE_KEY ? 5 : 3, version);
             directory.delete(HintFile.name(HintEntry.SEGMENT));
         }
     }
 
     /** The file has whole keys in its index: {@code k} 300 times, then a number of three digits up to 199. */
     @Test
-    void indexWithWholeKeysOfAnOlderReleaseIsRead() throws Exception {
+    void olderIndexWithFullKeysIsReadable() throws Exception {
         byte[] golden = Files.readAllBytes(Path.of("hints/golden-v3-long-keys.hint"));
         directory.damage(HintFile.name(HintEntry.SEGMENT), golden);
         try (SortedHint hint = open(true)) {
@@ -221,7 +221,7 @@ class SortedHintTest {
     }
 
     @Test
-    void whoWalksOverAClosedHintHearsOfIt() throws Exception {
+    void iteratingAClosedHintThrows() throws Exception {
         keys.put(new byte[] {1}, 1L);
         write();
         SortedHint hint = open(true);
@@ -231,9 +231,9 @@ class SortedHintTest {
     }
 
     @Test
-    void hintOfVersion1IsNotSorted() throws Exception {
+    void version1HintIsNotSorted() throws Exception {
         directory.damage(HintFile.name(7), Files.readAllBytes(Path.of("hints/golden-v1.hint")));
-        assertNull(SortedHint.open(() -> HintReader.openAlone(directory, HintFile.name(7)), true));
+        assertNull(SortedHint.open(() -> HintReader.openStandalone(directory, HintFile.name(7)), true));
         assertEquals(List.of(), directory.leaks());
     }
 }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Whenever an install is interrupted, there is one MANIFEST, and it is the old one or the new one. */
+/** Tests that an interrupted MANIFEST install always leaves either the old or the new MANIFEST. */
 class ManifestCrashTest {
 
     private static final StoreId STORE = new StoreId(1, 2);
@@ -35,7 +35,7 @@ class ManifestCrashTest {
     }
 
     @Test
-    void aCrashAnywhereLeavesTheOldOneOrTheNewOne() throws IOException {
+    void crashAtAnyPointLeavesOldOrNewManifest() throws IOException {
         Set<Manifest> found = new HashSet<>();
         boolean completed = false;
         for (int after = 0; !completed; after++) {
@@ -57,7 +57,7 @@ class ManifestCrashTest {
     }
 
     @Test
-    void aFailureOfAnyCallLeavesTheOldOneOrTheNewOne() throws IOException {
+    void anyIoErrorLeavesOldOrNewManifest() throws IOException {
         for (Fault fault : List.of(Fault.EIO, Fault.EIO_LATE, Fault.ENOSPC, Fault.SHORT_WRITE)) {
             boolean failed = true;
             int n = 1;
@@ -80,7 +80,7 @@ class ManifestCrashTest {
     }
 
     @Test
-    void aReadThatFailsIsNoManifest() throws IOException {
+    void readErrorNeverYieldsAWrongManifest() throws IOException {
         boolean failed = true;
         for (int n = 1; failed; n++) {
             SimulatedDirectory directory = withOld();
@@ -96,7 +96,7 @@ class ManifestCrashTest {
     }
 
     @Test
-    void anEmptyDirectoryThatCrashedHasNoneOrTheFirst() throws IOException {
+    void crashInFirstInstallLeavesNoManifestOrTheFirst() throws IOException {
         for (int after = 0; after < 8; after++) {
             SimulatedDirectory directory = new SimulatedDirectory();
             directory.dieAt(after);

@@ -8,11 +8,11 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/FORMAT.md} shows the MANIFEST that this code writes. */
+/** Tests that the MANIFEST example in {@code docs/FORMAT.md} matches what the code writes. */
 class ManifestPageTest {
 
     @Test
-    void theExampleIsWhatIsWritten() throws IOException {
+    void documentedExampleMatchesWrittenBytes() throws IOException {
         StoreId storeId = new StoreId(0x1716151413121110L, 0x1F1E1D1C1B1A1918L);
         StoreId origin = new StoreId(0x0706050403020100L, 0x0F0E0D0C0B0A0908L);
         Manifest manifest = new Manifest(

@@ -26,7 +26,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** A MANIFEST comes back as it was written, or not at all. */
+/** Property tests: a MANIFEST is read back exactly as written, or rejected. */
 class ManifestProperties {
 
     private static final StoreId STORE = new StoreId(0x1111L, 0x2222L);
@@ -82,7 +82,7 @@ class ManifestProperties {
     }
 
     @Property(tries = 300)
-    void whatIsInstalledIsRead(@ForAll("manifests") Manifest manifest) throws IOException {
+    void manifestRoundTrips(@ForAll("manifests") Manifest manifest) throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         ManifestFile.install(directory, manifest);
         assertEquals(manifest, ManifestFile.read(directory));
@@ -102,7 +102,7 @@ class ManifestProperties {
     }
 
     @Property(tries = 20)
-    void everyOtherLengthIsCorruption(@ForAll("manifests") Manifest manifest) throws IOException {
+    void wrongFileLengthIsCorruption(@ForAll("manifests") Manifest manifest) throws IOException {
         byte[] bytes = bytes(manifest);
         for (int length = 0; length < bytes.length + 100; length++) {
             if (length != bytes.length) {
@@ -112,12 +112,12 @@ class ManifestProperties {
     }
 
     @Example
-    void noManifestIsSaidSo() {
+    void missingManifestThrowsNoSuchFile() {
         assertThrows(NoSuchFileException.class, () -> ManifestFile.read(new SimulatedDirectory()));
     }
 
     @Example
-    void aNewerVersionIsRefusedByName() throws IOException {
+    void newerVersionThrowsFormatVersionException() throws IOException {
         byte[] bytes = bytes(Manifest.first(STORE, SECRET));
         ByteBuffer header = ByteBuffer.wrap(bytes).order(java.nio.ByteOrder.LITTLE_ENDIAN);
         header.putInt(8, 2);
@@ -129,7 +129,7 @@ class ManifestProperties {
 
     /** What verifies and cannot be was written by something that is not this release: it is not guessed at. */
     @Example
-    void whatVerifiesAndMakesNoSenseIsCorruption() throws IOException {
+    void invalidContentWithValidChecksumIsCorruption() throws IOException {
         Manifest manifest = new Manifest(
                 STORE,
                 SECRET,
@@ -161,7 +161,7 @@ class ManifestProperties {
     }
 
     @Example
-    void aWildCountCostsNoMemory() throws IOException {
+    void hugeCountAllocatesNoMemory() throws IOException {
         byte[] bytes = bytes(Manifest.first(STORE, SECRET));
         Arrays.fill(bytes, 52, 56, (byte) 0xFF);
         reseal(bytes);
@@ -172,7 +172,7 @@ class ManifestProperties {
     }
 
     @Example
-    void eachManifestHasTheNextGeneration() {
+    void eachEditIncrementsTheGeneration() {
         Manifest first = Manifest.first(STORE, SECRET);
         assertEquals(1, first.generation());
         Manifest later = first.withSequenceCeiling(10)
@@ -192,7 +192,7 @@ class ManifestProperties {
     }
 
     @Example
-    void whatContradictsItselfIsRefused() {
+    void inconsistentManifestIsRejected() {
         Manifest manifest =
                 Manifest.first(STORE, SECRET).withSegmentIdCeiling(5).withSequenceCeiling(9);
         ListedSegment three = ListedSegment.active(STORE, 3, 1);
@@ -208,7 +208,7 @@ class ManifestProperties {
     }
 
     @Example
-    void theSecretIsNotShown() {
+    void toStringOmitsTheSecret() {
         String shown =
                 Manifest.first(STORE, new StoreSecret(0x5EC4E7L, 6210279L)).toString();
         assertFalse(shown.contains(String.valueOf(0x5EC4E7L)) || shown.contains("6210279"), shown);

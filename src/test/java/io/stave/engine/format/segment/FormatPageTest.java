@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/FORMAT.md} shows the segment that this code writes. */
+/** Tests that the segment example in {@code docs/FORMAT.md} matches what the code writes. */
 class FormatPageTest {
 
     private static final Path PAGE = Path.of("docs/FORMAT.md");
@@ -33,12 +33,12 @@ class FormatPageTest {
     }
 
     @Test
-    void theExampleIsWhatIsWritten() throws IOException {
+    void documentedExampleMatchesWrittenBytes() throws IOException {
         PageExample.assertShown(PAGE, "segment", example().toBytes());
     }
 
     @Test
-    void theExampleIsWhatIsRead() throws IOException {
+    void documentedExampleIsReadCorrectly() throws IOException {
         SegmentImage image = example();
         List<SegmentImage.Seen> seen = new ArrayList<>();
         ScanResult result = image.scan(image.toBytes(), seen);
@@ -48,7 +48,7 @@ class FormatPageTest {
     }
 
     @Test
-    void theChecksumsAreTheOnesInTheTable() throws IOException {
+    void documentedChecksumsAreCorrect() throws IOException {
         byte[] bytes = example().toBytes();
         ByteBuffer file = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
         for (int at = SegmentHeader.LENGTH; at < bytes.length; ) {
@@ -71,7 +71,7 @@ class FormatPageTest {
     }
 
     @Test
-    void theLimitsAreTheOnesInThePage() throws IOException {
+    void documentedLimitsMatchTheCode() throws IOException {
         PageExample.assertSays(PAGE, String.format(Locale.ROOT, "1 to %,d", RecordFormat.MAX_KEY));
         PageExample.assertSays(PAGE, String.format(Locale.ROOT, "0 to %,d", RecordFormat.MAX_VALUE));
     }

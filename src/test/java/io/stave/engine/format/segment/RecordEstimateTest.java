@@ -8,7 +8,7 @@ import io.stave.engine.support.LogFile;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** How many records there are, told from the first of them. */
+/** Tests the estimate of a segment's record count from a sample of its first records. */
 class RecordEstimateTest {
 
     private final SimulatedDirectory directory = new SimulatedDirectory();
@@ -19,13 +19,13 @@ class RecordEstimateTest {
     }
 
     @Test
-    void shortSegmentIsCounted() throws IOException {
+    void shortSegmentIsCountedExactly() throws IOException {
         assertEquals(0, estimate(new LogFile(1, 1)));
         assertEquals(2, estimate(new LogFile(1, 1).put(1, "a", "1").tombstone(2, "b")));
     }
 
     @Test
-    void longSegmentIsTakenToBeLikeItsBeginning() throws IOException {
+    void longSegmentIsExtrapolatedFromItsStart() throws IOException {
         LogFile log = new LogFile(1, 1);
         for (int i = 1; i <= 10_000; i++) {
             log.put(i, "key", "v".repeat(i % 200));
@@ -35,7 +35,7 @@ class RecordEstimateTest {
     }
 
     @Test
-    void theBytesOfTheKeysAreEstimatedToo() throws IOException {
+    void keyBytesAreEstimated() throws IOException {
         LogFile log = new LogFile(1, 1).put(1, "a", "1").put(2, "three", "3").tombstone(3, "to");
         log.saveTo(directory);
         assertEquals(
@@ -44,7 +44,7 @@ class RecordEstimateTest {
 
     /** Neither a record nor a batch ends within the first sample. */
     @Test
-    void theSampleReachesTheEndOfABatch() throws IOException {
+    void sampleExtendsToTheEndOfABatch() throws IOException {
         assertEquals(
                 2, estimate(new LogFile(1, 1).put(1, "a", "v".repeat(400_000)).put(2, "b", "v".repeat(400_000))));
         LogFile log = new LogFile(1, 1);
@@ -56,7 +56,7 @@ class RecordEstimateTest {
     }
 
     @Test
-    void whatDoesNotVerifyIsNotCounted() throws IOException {
+    void corruptRecordsAreNotCounted() throws IOException {
         LogFile log = new LogFile(1, 1).put(1, "a", "1");
         assertEquals(0, estimate(log.damage(log.end() - 1)));
     }

@@ -17,11 +17,11 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.constraints.Size;
 
-/** One record: what goes in comes out, and what was changed does not verify. */
+/** Property tests of the record format: records round-trip, and any modification fails verification. */
 class RecordFormatProperties {
 
     @Property(tries = 500)
-    void whatIsWrittenIsRead(
+    void recordRoundTrips(
             @ForAll @IntRange(min = 0, max = 3) int flags,
             @ForAll boolean blob,
             @ForAll @LongRange(min = 1) long sequence,
@@ -66,7 +66,7 @@ class RecordFormatProperties {
     }
 
     @Property(tries = 50)
-    void everyFlippedBitOfARecordIsFound(
+    void everyBitFlipIsDetected(
             @ForAll @Size(min = 1, max = 20) byte[] key, @ForAll @Size(max = 20) byte[] value, @ForAll int mask) {
         int length = RecordFormat.length(key.length, value.length, true);
         ByteBuffer b = buffer(length);
@@ -83,7 +83,7 @@ class RecordFormatProperties {
     }
 
     @Property(tries = 200)
-    void aCopyElsewhereDoesNotVerify(
+    void recordCopiedElsewhereFailsItsChecksum(
             @ForAll @LongRange(min = 64, max = 1L << 31) long offset,
             @ForAll @LongRange(min = 1, max = 1L << 31) long distance,
             @ForAll long high,
@@ -99,7 +99,7 @@ class RecordFormatProperties {
     }
 
     @Example
-    void theLongestRecordHasRoomInItsFields() {
+    void maximumLengthsFitTheHeaderFields() {
         ByteBuffer b = buffer(RecordFormat.HEADER_LENGTH);
         RecordFormat.putHeader(b, 0, RecordFormat.PUT, 0, Long.MAX_VALUE, RecordFormat.MAX_KEY, RecordFormat.MAX_VALUE);
         assertEquals(RecordFormat.MAX_KEY, RecordFormat.keyLength(b, 0));
@@ -109,14 +109,14 @@ class RecordFormatProperties {
     }
 
     @Example
-    void aRecordCostsAtMost24BytesBesideKeyAndValueAndEightMoreWithAnExpiry() {
+    void recordOverheadIs20BytesOr28WithExpiry() {
         assertEquals(20, RecordFormat.length(0, 0, false));
         assertEquals(28, RecordFormat.length(0, 0, true));
         assertEquals(20, RecordFormat.SYNC_MARKER_LENGTH);
     }
 
     @Example
-    void whatCannotBeIsNotWritten() {
+    void invalidHeadersAreNotWritten() {
         refused(0, 0, 1, 1, 0);
         refused(5, 0, 1, 1, 0);
         refused(RecordFormat.PUT, 4, 1, 1, 0);
@@ -135,7 +135,7 @@ class RecordFormatProperties {
     }
 
     @Property(tries = 200)
-    void theDigestDependsOnEachRecordAndOnTheirOrder(
+    void digestDependsOnEveryRecordAndTheirOrder(
             @ForAll @Size(min = 2, max = 20) int[] checksums, @ForAll @IntRange(max = 18) int where, @ForAll long id) {
         int i = where % (checksums.length - 1);
         long whole = digest(id, checksums);

@@ -43,7 +43,7 @@ class RecordReaderTest {
         }
 
         @Override
-        public void giveBack() {
+        public void endLoan() {
             // The collector frees it.
         }
 
@@ -79,7 +79,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void readsWhatWasWritten() {
+    void recordRoundTrips() {
         int length = put(AT, KEY, VALUE, 42, 0);
         assertArrayEquals(VALUE, value(AT, length, KEY));
         assertEquals(42, reader.sequence());
@@ -130,7 +130,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void aLocationThatLeavesTheMappingIsCorruptionAndNotACrash() {
+    void locationOutsideTheMappingIsCorruption() {
         int length = put(AT, KEY, VALUE, 42, 0);
         int[][] locations = {
             {memory.limit() - length + 1, length},
@@ -162,7 +162,7 @@ class RecordReaderTest {
 
     /** The record is whole, so the fingerprints of two keys must be the same. */
     @Test
-    void anotherKeyIsACollision() {
+    void differentKeyIsACollision() {
         int length = put(AT, KEY, VALUE, 42, 0);
         everyWayThrows(KeyCollisionException.class, AT, length, "the kex".getBytes(UTF_8));
         everyWayThrows(KeyCollisionException.class, AT, length, "the ke".getBytes(UTF_8));
@@ -186,7 +186,7 @@ class RecordReaderTest {
 
     /** Up to 4 KiB a record is copied as a whole, from there on in pieces. */
     @Test
-    void whereCopiesAreInPiecesTheyAreCheckedAsWell() {
+    void recordsCopiedInPiecesAreVerified() {
         Random random = new Random(3);
         for (int length : new int[] {20_000, 4095, 4096, 4097, 20_000, 100}) {
             for (long expiry : new long[] {0, 1_800_000_000_000L}) {
@@ -216,7 +216,7 @@ class RecordReaderTest {
      * Beyond 4 KiB a value's memory is as long as the lengths say: what they leave of it must not be less than nothing.
      */
     @Test
-    void aLengthThatEndsWithinTheKeyIsCorruption() {
+    void lengthThatEndsWithinTheKeyIsCorruption() {
         byte[] key = new byte[6000];
         put(AT, key, VALUE, 42, 0);
         for (int wrong = 4097; wrong < 6000; wrong += 97) {
@@ -225,7 +225,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void aWrongLengthIsCorruption() {
+    void wrongLengthIsCorruption() {
         int length = put(AT, KEY, VALUE, 42, 0);
         for (int wrong = RecordFormat.HEADER_LENGTH; wrong < length + 100; wrong++) {
             if (wrong != length) {
@@ -250,7 +250,7 @@ class RecordReaderTest {
 
     /** Lengths that add up, although the value's is negative. */
     @Test
-    void aNegativeValueLengthIsCorruption() {
+    void negativeValueLengthIsCorruption() {
         int length = RecordFormat.HEADER_LENGTH + KEY.length + 2;
         RecordFormat.putHeader(memory, AT, RecordFormat.PUT, RecordFormat.EXPIRY, 42, KEY.length, 0);
         int valueLengthAt = AT + 4;
@@ -259,7 +259,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void theImageOfARecordElsewhereIsCorruption() {
+    void recordCopiedElsewhereIsCorruption() {
         int length = put(AT, KEY, VALUE, 42, 0);
         byte[] image = new byte[length];
         memory.get(AT, image);
@@ -269,7 +269,7 @@ class RecordReaderTest {
 
     /** The page is gone: the disk failed, or somebody cut the file. */
     @Test
-    void aPageThatCannotBeReadIsReportedAsSuch() {
+    void unreadablePageIsReported() {
         Mapping broken = new Mapping() {
             @Override
             public ByteBuffer buffer() {
@@ -287,7 +287,7 @@ class RecordReaderTest {
             }
 
             @Override
-            public void giveBack() {
+            public void endLoan() {
                 throw new AssertionError("nothing was lent");
             }
 

@@ -15,7 +15,7 @@ import io.stave.engine.io.RealDirectory;
 import io.stave.engine.io.StoreId;
 import io.stave.engine.support.Background;
 import io.stave.engine.support.GateDirectory;
-import io.stave.engine.support.GateDirectory.Act;
+import io.stave.engine.support.GateDirectory.FileOp;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -87,8 +87,8 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void createsAForcedHeaderAndZeros() throws IOException {
-        assertEquals(1, directory.count(Act.FORCE, name -> true));
+    void createWritesSyncedHeaderAndZeros() throws IOException {
+        assertEquals(1, directory.count(FileOp.FORCE, name -> true));
         assertEquals(SegmentHeader.LENGTH, appender.position());
         assertEquals(SegmentHeader.LENGTH, appender.forced());
         byte[] bytes = file();
@@ -100,7 +100,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void whatIsKnownLateIsSaidWhenItBegins() throws IOException {
+    void preallocatedSegmentGetsLateFieldsOnActivation() throws IOException {
         SegmentHeader header = new SegmentHeader(STORE, 99, 5, 98);
         SegmentAppender ahead = SegmentAppender.create(directory, header, 4096, retired::add, background);
         assertEquals(5, ahead.segment().minSequence());
@@ -120,7 +120,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void whatIsAppendedIsMapped() throws IOException {
+    void appendedBytesAreVisibleInTheMapping() throws IOException {
         Random random = new Random(1);
         byte[] all = new byte[0];
         for (int length : new int[] {100, 60_000, 10_000, 200_000, 1, 500_000}) {
@@ -141,13 +141,13 @@ class SegmentAppenderTest {
 
     /** A force of bytes that have their blocks already takes less. */
     @Test
-    void whereLittleIsForcedAtATimeZerosAreWrittenAhead() throws IOException {
+    void smallSyncedAppendsTriggerZeroFill() throws IOException {
         byte[] expected = filled(2000 * 300);
         for (int i = 0; i < 300; i++) {
             append(Arrays.copyOf(expected, 2000));
             assertTrue(appender.force());
         }
-        int writes = directory.count(Act.WRITE, name -> true);
+        int writes = directory.count(FileOp.WRITE, name -> true);
         assertTrue(writes > 302 && writes < 320, () -> writes + " writes"); // the header, 300 appends, some zeros
         byte[] seen = new byte[expected.length];
         appender.segment().bytes().get(SegmentHeader.LENGTH, seen);
@@ -156,12 +156,12 @@ class SegmentAppenderTest {
 
     /** Room for many small appends is made at once. */
     @Test
-    void whereLittleIsAppendedAtATimeZerosAreWrittenAhead() throws IOException {
+    void smallUnsyncedAppendsTriggerZeroFill() throws IOException {
         byte[] expected = filled(2000 * 300);
         for (int i = 0; i < 300; i++) {
             append(Arrays.copyOf(expected, 2000));
         }
-        int writes = directory.count(Act.WRITE, name -> true);
+        int writes = directory.count(FileOp.WRITE, name -> true);
         assertTrue(
                 writes > 306 && writes < 312, () -> writes + " writes"); // the header, 300 appends, zeros each 64 KiB
         byte[] seen = new byte[expected.length];
@@ -173,7 +173,7 @@ class SegmentAppenderTest {
      * What is stored lies over zeros that were written, or the directory complains, and is seen as what is written is.
      */
     @Test
-    void fewBytesAreStoredOverZerosAndOthersWritten() throws IOException {
+    void smallAppendsUseTheMappingAndOthersWrite() throws IOException {
         appender = appender(64 << 20);
         Random random = new Random(2);
         byte[] expected = new byte[6 << 20];
@@ -204,12 +204,12 @@ class SegmentAppenderTest {
 
     /** What the page cache keeps in one piece is written in one, and mapped whole. */
     @Test
-    void aLongSegmentGetsItsZerosInWholeBlocks() throws IOException {
+    void longSegmentIsZeroFilledInWholeBlocks() throws IOException {
         int block = PageCache.BLOCK;
         appender = appender(16 << 20);
         List<Long> blocks = new ArrayList<>();
         directory.rule((act, name, position, count) -> {
-            if (act == Act.WRITE && count > 1_000 && position >= block) {
+            if (act == FileOp.WRITE && count > 1_000 && position >= block) {
                 assertEquals(block, count);
                 blocks.add(position);
             }
@@ -224,7 +224,7 @@ class SegmentAppenderTest {
 
     /** They may be written in the background at any time, or never. */
     @Test
-    void zerosAreNeverWrittenOverRecords() throws IOException {
+    void zeroFillNeverOverwritesRecords() throws IOException {
         List<Runnable> late = new ArrayList<>();
         background = late::add;
         appender = appender(64 << 20);
@@ -242,20 +242,20 @@ class SegmentAppenderTest {
         assertArrayEquals(expected, seen);
         assertTrue(late.size() >= 4, () -> late.size() + " blocks");
         appender.close();
-        int writes = directory.count(Act.WRITE, name -> true);
+        int writes = directory.count(FileOp.WRITE, name -> true);
         last.run();
-        assertEquals(writes, directory.count(Act.WRITE, name -> true), "nobody needs them any more");
+        assertEquals(writes, directory.count(FileOp.WRITE, name -> true), "nobody needs them any more");
     }
 
     /** They would stay on the disk. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void noZerosAreWrittenBeyondTheLengthThatASegmentGets(boolean forced) throws IOException {
+    void zeroFillStopsAtTheSegmentCapacity(boolean forced) throws IOException {
         for (int capacity : new int[] {3 << 20, (4 << 20) + 500_000, 6 << 20}) {
             appender = appender(capacity);
             long[] end = {0};
             GateDirectory.Rule rule = directory.rule((act, name, position, count) -> {
-                if (act == Act.WRITE) {
+                if (act == FileOp.WRITE) {
                     end[0] = Math.max(end[0], position + count);
                 }
             });
@@ -271,7 +271,7 @@ class SegmentAppenderTest {
 
     /** A store makes all of its block one that the next force has to write. */
     @Test
-    void nothingIsStoredWhereForcesAreFrequent() throws IOException {
+    void mappedWritesAreAvoidedWithFrequentFsyncs() throws IOException {
         appender = appender(64 << 20);
         int unnoticed = 0;
         for (int i = 0; i < 8_000; i++) {
@@ -298,20 +298,20 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void aShortSegmentAndLargeAppendsGetNoZeros() throws IOException {
+    void shortSegmentsAndLargeAppendsSkipZeroFill() throws IOException {
         for (int i = 0; i < 30; i++) {
             append(filled(2000));
         }
         for (int i = 0; i < 10; i++) {
             append(filled(40_000));
         }
-        assertEquals(41, directory.count(Act.WRITE, name -> true));
+        assertEquals(41, directory.count(FileOp.WRITE, name -> true));
     }
 
     @Test
-    void canBeMadeLonger() throws IOException {
+    void capacityCanBeStretched() throws IOException {
         appender = appender(100_000);
-        assertEquals(200_000, appender.longest());
+        assertEquals(200_000, appender.maxCapacity());
         append(filled(99_000));
         assertFalse(appender.fits(2000));
         assertFalse(appender.stretch(2000, 100_000), "as long as any may get");
@@ -320,7 +320,7 @@ class SegmentAppenderTest {
         append(filled(90_000));
         assertFalse(appender.stretch(20_000, 200_000));
         assertTrue(appender.stretch(200, 200_000));
-        assertEquals(200_000, appender.longest());
+        assertEquals(200_000, appender.maxCapacity());
     }
 
     /**
@@ -328,13 +328,13 @@ class SegmentAppenderTest {
      * which is forced.
      */
     @Test
-    void forcedAppendsOfEverySizeFindZerosAheadOfThem() throws IOException {
+    void zeroFillStaysAheadOfSyncedAppendsOfAnySize() throws IOException {
         for (int size : new int[] {500, 4000, 21_000, 24_000, 30_000, 33_000, 50_000}) {
             long[] reached = {0};
             int[] found = {0};
             int[] appends = {0};
             GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
-                if (act == Act.WRITE) {
+                if (act == FileOp.WRITE) {
                     boolean append = length == size && position == appender.position();
                     if (append && position > 1 << 20) {
                         appends[0]++;
@@ -358,9 +358,9 @@ class SegmentAppenderTest {
 
     /** They are only zeros: what counts is written as if nothing had been. */
     @Test
-    void zerosThatCannotBeWrittenAreDoneWithout() throws IOException {
+    void failedZeroFillIsIgnored() throws IOException {
         directory.rule((act, name, position, length) -> {
-            if (act == Act.WRITE && length > 2000) {
+            if (act == FileOp.WRITE && length > 2000) {
                 throw new NoSpaceException(name, "full");
             }
         });
@@ -372,7 +372,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void aMappingNeverReachesBeyondTheFile() throws IOException {
+    void mappingNeverExtendsBeyondTheFile() throws IOException {
         for (int i = 0; i < 20; i++) {
             append(new byte[20_000]);
             try (ReadableFile file = directory.open(appender.segment().name())) {
@@ -382,7 +382,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void fitsUpToTheCapacityAndAnythingWhenEmpty() throws IOException {
+    void fitsUpToCapacityOrAnythingWhenEmpty() throws IOException {
         appender = appender(10_000);
         assertTrue(appender.fits(1 << 24));
         append(new byte[5000]);
@@ -394,7 +394,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void aShortSegmentIsExtendedByAnEighthOfItsCapacityAtTheMost() throws IOException {
+    void shortSegmentGrowsByAtMostAnEighthOfCapacity() throws IOException {
         int capacity = 3 << 20;
         appender = appender(capacity);
         int steps = 0;
@@ -431,20 +431,20 @@ class SegmentAppenderTest {
 
     /** Power loss may keep the bytes and lose the zeros: then a write that was reported as failed would come back. */
     @Test
-    void undoIsDurableIfThereWasAnythingToUndo() throws IOException {
+    void undoSyncsOnlyIfBytesWereWritten() throws IOException {
         append(filled(5000));
         appender.reserve(1000);
-        int forces = directory.count(Act.FORCE, name -> true);
+        int forces = directory.count(FileOp.FORCE, name -> true);
         appender.undo(1000);
-        assertEquals(forces, directory.count(Act.FORCE, name -> true), "nothing was written");
+        assertEquals(forces, directory.count(FileOp.FORCE, name -> true), "nothing was written");
         appender.write(ByteBuffer.wrap(filled(10)), appender.position());
         appender.undo(1000);
-        assertEquals(forces + 1, directory.count(Act.FORCE, name -> true));
+        assertEquals(forces + 1, directory.count(FileOp.FORCE, name -> true));
     }
 
     /** On a full disk only pages that have their block already can be written. */
     @Test
-    void undoTouchesOnlyPagesThatHoldSomething() throws IOException {
+    void undoTouchesOnlyNonZeroPages() throws IOException {
         append(filled(5000));
         appender.reserve(60_000);
         // A short write ends where the next page had no room.
@@ -452,7 +452,7 @@ class SegmentAppenderTest {
         appender.write(ByteBuffer.wrap(filled((int) (end - appender.position()))), appender.position());
         Set<Long> pages = new HashSet<>();
         directory.rule((act, name, position, length) -> {
-            if (act == Act.WRITE) {
+            if (act == FileOp.WRITE) {
                 for (long page = position / PAGE; page <= (position + length - 1) / PAGE; page++) {
                     pages.add(page);
                     if (page * PAGE >= end) {
@@ -466,13 +466,13 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void anExtensionThatFailsLeavesEverythingAsItWas() throws IOException {
+    void failedExtensionChangesNothing() throws IOException {
         append(filled(1000));
         IOException full = new NoSpaceException("a segment", null);
-        GateDirectory.Rule rule = directory.fail(Act.EXTEND, name -> true, full);
+        GateDirectory.Rule rule = directory.fail(FileOp.EXTEND, name -> true, full);
         assertSame(full, assertThrows(IOException.class, () -> appender.reserve(100_000)));
         directory.remove(rule);
-        rule = directory.fail(Act.MAP, name -> true, full);
+        rule = directory.fail(FileOp.MAP, name -> true, full);
         assertSame(full, assertThrows(IOException.class, () -> appender.reserve(100_000)));
         directory.remove(rule);
         assertTrue(retired.isEmpty());
@@ -482,10 +482,10 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void aCreationThatFailsLeavesNoFileAndNoMapping() throws IOException {
+    void failedCreationLeavesNoFileOrMapping() throws IOException {
         int mappings = directory.mappings();
         List<String> before = directory.list();
-        for (Act act : List.of(Act.EXTEND, Act.WRITE, Act.FORCE, Act.OPEN, Act.MAP)) {
+        for (FileOp act : List.of(FileOp.EXTEND, FileOp.WRITE, FileOp.FORCE, FileOp.OPEN, FileOp.MAP)) {
             GateDirectory.Rule rule = directory.fail(act, name -> true, new IOException("of a test"));
             assertThrows(IOException.class, () -> appender(1 << 20));
             directory.remove(rule);
@@ -495,10 +495,10 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void aForceCoversWhatWasAppendedBeforeItBegan() throws Exception {
+    void fsyncCoversOnlyEarlierAppends() throws Exception {
         append(filled(1000));
         long first = appender.segment().length();
-        GateDirectory.Gate gate = directory.hold(Act.FORCE, name -> true);
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, name -> true);
         Background<Boolean> force = Background.start(appender::force);
         gate.awaitArrivals(1);
         append(filled(1000));
@@ -507,23 +507,23 @@ class SegmentAppenderTest {
         assertEquals(first, appender.forced(), "what came during the force may not be covered");
         appender.force();
         assertEquals(appender.segment().length(), appender.forced());
-        int forces = directory.count(Act.FORCE, name -> true);
+        int forces = directory.count(FileOp.FORCE, name -> true);
         appender.force();
-        assertEquals(forces, directory.count(Act.FORCE, name -> true), "there was nothing to force");
+        assertEquals(forces, directory.count(FileOp.FORCE, name -> true), "there was nothing to force");
     }
 
     @Test
-    void theFirstFailedForceIsFinal() throws IOException {
+    void fsyncFailureIsPermanent() throws IOException {
         append(filled(1000));
-        GateDirectory.Rule rule = directory.fail(Act.FORCE, name -> true, new IOException("of a test"));
+        GateDirectory.Rule rule = directory.fail(FileOp.FORCE, name -> true, new IOException("of a test"));
         assertThrows(IOException.class, appender::force);
         directory.remove(rule);
         append(filled(1000));
-        int forces = directory.count(Act.FORCE, name -> true);
+        int forces = directory.count(FileOp.FORCE, name -> true);
         for (int i = 0; i < 3; i++) {
             assertThrows(IOException.class, appender::force);
         }
-        assertEquals(forces, directory.count(Act.FORCE, name -> true));
+        assertEquals(forces, directory.count(FileOp.FORCE, name -> true));
         assertEquals(SegmentHeader.LENGTH, appender.forced());
     }
 }

@@ -15,14 +15,14 @@ import java.util.Arrays;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/** The header of a segment, and the names of segments. */
+/** Tests segment headers and segment file names. */
 class SegmentHeaderTest {
 
     private static final StoreId STORE = new StoreId(1, 2);
     private static final SegmentHeader HEADER = new SegmentHeader(STORE, 0xABCL, 100, 0xABBL);
 
     @Test
-    void whatIsWrittenIsRead() throws IOException {
+    void headerRoundTrips() throws IOException {
         assertEquals(HEADER, read(HEADER.encode().array(), STORE, 0xABC));
         assertEquals(SegmentHeader.LENGTH, HEADER.encode().remaining());
     }
@@ -47,7 +47,7 @@ class SegmentHeaderTest {
     }
 
     @Test
-    void aFileOfAnotherStoreOrSegmentIsRefused() {
+    void headerOfAnotherStoreOrSegmentIsRejected() {
         byte[] bytes = HEADER.encode().array();
         CorruptionException other =
                 assertThrows(CorruptionException.class, () -> read(bytes, new StoreId(1, 3), 0xABC));
@@ -57,7 +57,7 @@ class SegmentHeaderTest {
     }
 
     @Test
-    void aNewerVersionIsRefusedByName() {
+    void newerVersionThrowsFormatVersionException() {
         ByteBuffer header = FileHeader.begin(SegmentHeader.MAGIC, SegmentHeader.VERSION + 1, STORE, 0xABC);
         FileHeader.writeChecksum(header);
         FormatVersionException e = assertThrows(FormatVersionException.class, () -> read(header.array(), STORE, 0xABC));
@@ -67,7 +67,7 @@ class SegmentHeaderTest {
     }
 
     @Test
-    void namesSortAsIdsDoAndOnlyThoseGivenAreTakenBack() {
+    void namesSortByIdAndOnlyCanonicalNamesParse() {
         assertEquals("0000000000000abc.seg", SegmentNames.segment(0xABC));
         assertEquals(OptionalLong.of(0xABC), SegmentNames.parse("0000000000000abc.seg"));
         assertEquals(OptionalLong.of(-1), SegmentNames.parse(SegmentNames.segment(-1)));

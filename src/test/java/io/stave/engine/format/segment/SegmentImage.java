@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Builds the bytes of a segment, record by record, and remembers what a walk over it must show. */
+/** Builds the bytes of a segment record by record, and remembers what a scan must return. */
 final class SegmentImage {
 
     static final StoreId STORE = new StoreId(0x0123456789ABCDEFL, 0x0FEDCBA987654321L);

@@ -22,8 +22,7 @@ import net.jqwik.api.arbitraries.StringArbitrary;
 import net.jqwik.api.constraints.IntRange;
 
 /**
- * Whatever happens to the bytes of a segment, a walk shows a prefix of what was written, batch by batch, and nothing
- * else (I4, I5).
+ * Property tests: whatever happens to a segment's bytes, a scan returns only a prefix of the written batches (I4, I5).
  */
 class SegmentScannerProperties {
 
@@ -68,7 +67,7 @@ class SegmentScannerProperties {
     }
 
     @Property(tries = 500)
-    void whatIsWrittenIsShownInOrder(@ForAll("steps") List<Step> steps, @ForAll @IntRange(max = 100) int zeros)
+    void recordsAreReturnedInWriteOrder(@ForAll("steps") List<Step> steps, @ForAll @IntRange(max = 100) int zeros)
             throws IOException {
         SegmentImage image = image(steps);
         boolean unfinished = !image.records.isEmpty()
@@ -91,7 +90,7 @@ class SegmentScannerProperties {
     }
 
     @Property(tries = 60)
-    void everyTruncationShowsAPrefixOfBatches(@ForAll("steps") List<Step> steps) throws IOException {
+    void everyTruncationYieldsAPrefixOfBatches(@ForAll("steps") List<Step> steps) throws IOException {
         SegmentImage image = image(steps);
         byte[] whole = image.toBytes();
         for (int length = SegmentHeader.LENGTH; length < whole.length; length++) {
@@ -106,7 +105,7 @@ class SegmentScannerProperties {
     }
 
     @Property(tries = 40)
-    void everySingleBitFlipShowsAPrefixOfBatches(@ForAll("steps") List<Step> steps) throws IOException {
+    void everyBitFlipYieldsAPrefixOfBatches(@ForAll("steps") List<Step> steps) throws IOException {
         SegmentImage image = image(steps);
         byte[] bytes = image.toBytes();
         for (int bit = 8 * SegmentHeader.LENGTH; bit < 8 * bytes.length; bit++) {
@@ -120,7 +119,7 @@ class SegmentScannerProperties {
 
     /** A crash may keep any of the unforced sectors: here, tiny ones of 16 bytes, each old (zeros) or new. */
     @Property(tries = 300)
-    void anySubsetOfSectorsShowsAPrefixOfBatches(@ForAll("steps") List<Step> steps, @ForAll Random random)
+    void anySubsetOfSectorsYieldsAPrefixOfBatches(@ForAll("steps") List<Step> steps, @ForAll Random random)
             throws IOException {
         SegmentImage image = image(steps);
         byte[] bytes = image.toBytes();
@@ -139,7 +138,7 @@ class SegmentScannerProperties {
 
     /** Bytes behind the log that no appender wrote. */
     @Property(tries = 300)
-    void noiseBehindTheLogIsNeverShown(@ForAll("steps") List<Step> steps, @ForAll byte[] noise) throws IOException {
+    void noiseAfterTheLogIsNeverReturned(@ForAll("steps") List<Step> steps, @ForAll byte[] noise) throws IOException {
         SegmentImage image = image(steps);
         int end = image.end();
         byte[] file = image.raw(noise).toBytes();

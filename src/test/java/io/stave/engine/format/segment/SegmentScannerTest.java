@@ -22,14 +22,14 @@ import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Cases of a walk that chance would seldom make. */
+/** Tests edge cases of a segment scan that random inputs rarely hit. */
 class SegmentScannerTest {
 
     private final SegmentImage image = new SegmentImage();
     private final List<Seen> seen = new ArrayList<>();
 
     @Test
-    void anEmptySegmentIsWholeAndHasNoSequences() throws IOException {
+    void emptySegmentIsValidAndHasNoSequences() throws IOException {
         ScanResult result = image.scan(image.toBytes(), seen);
         assertEquals(Stop.LIMIT, result.stop());
         assertEquals(SegmentHeader.LENGTH, result.end());
@@ -40,7 +40,7 @@ class SegmentScannerTest {
 
     /** HaloDB kept key lengths in a signed byte. */
     @Test
-    void keysOfEveryLengthAreWhole() throws IOException {
+    void keysOfEveryLengthAreReadIntact() throws IOException {
         for (int length : new int[] {1, 127, 128, 255, 256, 32_767, 32_768, RecordFormat.MAX_KEY}) {
             image.put("k".repeat(length), "v").delete("k".repeat(length));
         }
@@ -50,7 +50,7 @@ class SegmentScannerTest {
 
     /** Bitcask took a value that began like its tombstone marker for one. */
     @Test
-    void noValueMakesARecordATombstone() throws IOException {
+    void valueIsNeverMistakenForATombstone() throws IOException {
         image.delete("k");
         String tombstone = SegmentImage.text(image.toBytes()).substring(SegmentHeader.LENGTH);
         for (String value : List.of(tombstone, "bitcask_tombstone", "\2", "\0")) {
@@ -64,7 +64,7 @@ class SegmentScannerTest {
 
     /** HaloDB's repair took a value of no bytes for the end of the file. */
     @Test
-    void zeroLengthValuesAreRecordsLikeOthers() throws IOException {
+    void emptyValuesAreOrdinaryRecords() throws IOException {
         for (int i = 0; i < 21; i++) {
             image.put("k" + i, i % 3 == 0 ? "" : "v");
         }
@@ -73,7 +73,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void zerosAreALegalTailButNotAHole() throws IOException {
+    void zerosAreValidAtTheTailButNotInTheMiddle() throws IOException {
         image.put("a", "1");
         int end = image.end();
         image.raw(new byte[3000]);
@@ -87,7 +87,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void theLogEndsAtTheLimitEvenWhereRecordsFollow() throws IOException {
+    void scanStopsAtTheLimitEvenIfRecordsFollow() throws IOException {
         image.put("a", "1");
         int limit = image.end();
         image.put("b", "2");
@@ -101,7 +101,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void aSealedSegmentThatLostItsEndIsNotTakenForWhole() throws IOException {
+    void truncatedSealedSegmentIsDetected() throws IOException {
         image.put("a", "1");
         int boundary = image.end();
         image.put("b", "2");
@@ -113,7 +113,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void aStaleRecordEndsTheLog() throws IOException {
+    void staleRecordEndsTheLog() throws IOException {
         image.put("a", "1").put("b", "2");
         int end = image.end();
         image.add(RecordFormat.PUT, 0, 2, 0, "b", "stale");
@@ -130,7 +130,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void aRecordBelowTheBaseSequenceEndsTheLog() throws IOException {
+    void recordBelowTheBaseSequenceEndsTheLog() throws IOException {
         SegmentImage later = new SegmentImage(new SegmentHeader(SegmentImage.STORE, 8, 100, 7));
         later.add(RecordFormat.PUT, 0, 99, 0, "a", "stale");
         assertEquals(Stop.STALE, later.scan(later.toBytes(), seen).stop());
@@ -138,7 +138,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void anUnfinishedBatchIsNotShown() throws IOException {
+    void incompleteBatchIsNotReturned() throws IOException {
         image.put("a", "1");
         int end = image.end();
         image.putInBatch("b", "2").putInBatch("c", "3");
@@ -155,7 +155,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void aSyncMarkerInsideABatchIsDamage() throws IOException {
+    void syncMarkerInsideABatchIsCorruption() throws IOException {
         image.putInBatch("b", "2").syncMarker(64).put("c", "3");
         ScanResult result = image.scan(image.toBytes(), seen);
         assertEquals(Stop.DAMAGE, result.stop());
@@ -165,7 +165,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void aSyncMarkerForWhatLiesBehindItIsDamage() throws IOException {
+    void syncMarkerPointingForwardIsCorruption() throws IOException {
         image.put("a", "1");
         int end = image.end();
         image.syncMarker(end + 1);
@@ -187,7 +187,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void aRecordThatVerifiesAndIsOfNoKnownKindIsDamage() throws IOException {
+    void unknownKindWithValidChecksumIsCorruption() throws IOException {
         for (int[] header : new int[][] {{0, 0}, {5, 0}, {RecordFormat.PUT, 4}, {RecordFormat.TOMBSTONE, 1}}) {
             SegmentImage strange = new SegmentImage().put("a", "");
             int length = strange.end() - SegmentHeader.LENGTH;
@@ -206,7 +206,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void theChecksumsAreReportedWhereOneFailed() throws IOException {
+    void checksumMismatchReportsBothChecksums() throws IOException {
         image.put("a", "1");
         byte[] bytes = image.toBytes();
         bytes[bytes.length - 1] ^= 1;
@@ -217,7 +217,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void wildLengthsCostNoMemory() throws IOException {
+    void hugeLengthsAllocateNoMemory() throws IOException {
         image.put("a", "1");
         byte[] bytes = Arrays.copyOf(image.toBytes(), 64 * 1024);
         ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -233,7 +233,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void recordsAndBatchesLongerThanTheWindowAreShown() throws IOException {
+    void recordsAndBatchesLongerThanTheWindowAreRead() throws IOException {
         String megabyte = "x".repeat(1024 * 1024);
         image.put("first", megabyte.repeat(16));
         image.putInBatch("a", megabyte)
@@ -256,12 +256,12 @@ class SegmentScannerTest {
     }
 
     /** A file that counts the bytes it delivers, and delivers each that was read before with a bit flipped. */
-    private static final class ReadBefore implements ReadableFile {
+    private static final class CorruptOnRereadFile implements ReadableFile {
         private final byte[] bytes;
         private final BitSet before = new BitSet();
         private long delivered;
 
-        ReadBefore(byte[] bytes) {
+        CorruptOnRereadFile(byte[] bytes) {
             this.bytes = bytes;
         }
 
@@ -307,7 +307,7 @@ class SegmentScannerTest {
             }
         }
         image.put("last", "");
-        ReadBefore file = new ReadBefore(image.toBytes());
+        CorruptOnRereadFile file = new CorruptOnRereadFile(image.toBytes());
         SegmentScanner scanner = new SegmentScanner();
         ScanResult result = scanner.scan(file, image.header, file.length(), true, r -> seen.add(Seen.of(r)));
         assertEquals(Stop.LIMIT, result.stop(), result::reason);
@@ -319,12 +319,12 @@ class SegmentScannerTest {
 
     /** It is read twice, and what was verified the first time says nothing about the second. */
     @Test
-    void batchThatDoesNotFitIsVerifiedAgainBeforeItIsShown() throws IOException {
+    void oversizedBatchIsVerifiedAgainOnSecondPass() throws IOException {
         for (int i = 0; i < 2000; i++) {
             image.putInBatch("k" + i, "v".repeat(1000));
         }
         image.put("last", "");
-        ReadBefore file = new ReadBefore(image.toBytes());
+        CorruptOnRereadFile file = new CorruptOnRereadFile(image.toBytes());
         IOException e = assertThrows(IOException.class, () -> new SegmentScanner()
                 .scan(file, image.header, file.length(), true, r -> seen.add(Seen.of(r))));
         assertTrue(e.getMessage().contains("changed while"), e::toString);
@@ -332,7 +332,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void aFileThatBecomesShorterWhileItIsReadIsDamage() throws IOException {
+    void fileTruncatedDuringScanIsCorruption() throws IOException {
         image.put("a", "1").put("b", "x".repeat(100));
         byte[] bytes = image.toBytes();
         for (int length = SegmentHeader.LENGTH; length < bytes.length; length++) {
@@ -350,7 +350,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void aScannerServesOneSegmentAfterAnother() throws IOException {
+    void scannerCanBeReused() throws IOException {
         SegmentScanner scanner = new SegmentScanner();
         SegmentImage other = new SegmentImage(new SegmentHeader(SegmentImage.STORE, 9, 1, 0)).put("b", "2");
         byte[] torn = image.put("a", "1").put("c", "3").toBytes();
@@ -364,7 +364,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void recordsOfAnotherStoreOrSegmentAreNotRecordsHere() throws IOException {
+    void recordsOfAnotherStoreOrSegmentAreRejected() throws IOException {
         byte[] bytes = image.put("a", "1").toBytes();
         for (SegmentHeader header : List.of(
                 new SegmentHeader(SegmentImage.STORE, 8, 1, 0), new SegmentHeader(new StoreId(1, 1), 7, 1, 0))) {
@@ -375,7 +375,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void whatAVisitorThrowsIsPassedOn() {
+    void visitorExceptionPropagates() {
         image.put("a", "1");
         IOException thrown = new IOException("enough");
         assertSame(thrown, assertThrows(IOException.class, () -> new SegmentScanner()
@@ -386,7 +386,7 @@ class SegmentScannerTest {
 
     /** From each record on, a walk that is resumed shows the rest and ends where the whole walk does. */
     @Test
-    void resumedWalkShowsTheRest() throws IOException {
+    void resumedScanReturnsTheRemainingRecords() throws IOException {
         image.put("a", "1")
                 .put("b", "2")
                 .syncMarker(100)
@@ -417,7 +417,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void resumedWalkRefusesWhatIsOlderThanWhatItKnows() throws IOException {
+    void resumedScanRejectsStaleSequences() throws IOException {
         image.put("a", "1").put("b", "2");
         byte[] bytes = image.toBytes();
         long from = image.records.get(0).end();
@@ -430,7 +430,7 @@ class SegmentScannerTest {
 
     /** What lies behind zeros in a segment that is being appended to is no concern of those who follow it. */
     @Test
-    void followingWalkEndsAtTheFirstZeros() throws IOException {
+    void tailingScanStopsAtTheFirstZeros() throws IOException {
         image.put("a", "1").syncMarker(SegmentHeader.LENGTH).put("b", "2");
         int end = image.end();
         byte[] bytes = image.raw(new byte[30]).raw(new byte[] {1}).toBytes();
@@ -446,7 +446,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void followingWalkStopsAtWhatIsHalfWritten() throws IOException {
+    void tailingScanStopsAtAPartialRecord() throws IOException {
         image.put("a", "1");
         int end = image.end();
         image.put("b", "22222222");

@@ -66,7 +66,7 @@ class SegmentTest {
     }
 
     @Test
-    void isReadThroughTheNewMappingAndGivesTheOldOneBack() {
+    void remapSwitchesMappingAndReturnsTheOldOne() {
         Mapping first = segment.mapping();
         Mapping longer = directory.allocate(8192);
         assertSame(first, segment.remap(longer));
@@ -75,22 +75,22 @@ class SegmentTest {
     }
 
     @Test
-    void tombstonesThatWereJudgedAreDueAgainWhenTheirDebtIsPaid() {
+    void evaluatedTombstonesBecomeDueWhenDebtIsPaid() {
         assertFalse(segment.tombstonesDue(), "there is none");
         segment.addTombstone(50);
         assertTrue(segment.tombstonesDue());
-        segment.judgeTombstones(100);
-        assertTrue(segment.tombstonesJudged());
+        segment.markTombstonesEvaluated(100);
+        assertTrue(segment.tombstonesEvaluated());
         assertFalse(segment.tombstonesDue());
         segment.olderReclaimed(99);
-        assertFalse(segment.tombstonesJudged(), "a merge by hand may look again");
+        assertFalse(segment.tombstonesEvaluated(), "a merge by hand may look again");
         assertFalse(segment.tombstonesDue());
         segment.olderReclaimed(1);
         assertTrue(segment.tombstonesDue());
     }
 
     @Test
-    void isMarked() {
+    void canBeMarkedDamagedAndDropped() {
         segment.markDamaged();
         segment.drop();
         assertTrue(segment.damaged() && segment.state() == Segment.State.DROPPED);

@@ -38,7 +38,7 @@ class SegmentWalkTest {
     }
 
     @Test
-    void showsEveryRecordFromAnyOneOn() throws IOException {
+    void returnsAllRecordsFromAnyStartRecord() throws IOException {
         fill();
         for (int i = 0; i < image.records.size(); i++) {
             open(image.toBytes(), image.records.get(i).offset(), image.end());
@@ -49,7 +49,7 @@ class SegmentWalkTest {
     }
 
     @Test
-    void endsWhereItIsToldTo() throws IOException {
+    void stopsAtTheEndOffset() throws IOException {
         fill();
         long end = image.records.get(2).offset();
         open(image.toBytes(), SegmentHeader.LENGTH, end);
@@ -58,7 +58,7 @@ class SegmentWalkTest {
     }
 
     @Test
-    void recordsLongerThanTheWindowAreShown() throws IOException {
+    void recordsLongerThanTheWindowAreRead() throws IOException {
         image.put("a", "1").put("b", "2".repeat(3 << 20)).put("c", "3");
         open(image.toBytes(), SegmentHeader.LENGTH, image.end());
         assertEquals(image.records, rest());
@@ -66,7 +66,7 @@ class SegmentWalkTest {
 
     /** Whichever byte is wrong, what comes before is shown, and the place of the damage is named, each time. */
     @Test
-    void everyDamagedByteIsFoundWhereItsRecordBegins() throws IOException {
+    void corruptByteIsReportedAtItsRecordOffset() throws IOException {
         image.put("a", "1").syncMarker(SegmentHeader.LENGTH).put("b", "2").delete("c");
         byte[] whole = image.toBytes();
         for (int at = SegmentHeader.LENGTH; at < whole.length; at++) {
@@ -91,7 +91,7 @@ class SegmentWalkTest {
     }
 
     @Test
-    void fileThatLostItsEndIsDamaged() {
+    void truncatedFileIsCorruption() {
         fill();
         for (int cut : new int[] {image.end() - 3, image.end() - RecordFormat.SYNC_MARKER_LENGTH, 70}) {
             open(Arrays.copyOf(image.toBytes(), cut), SegmentHeader.LENGTH, image.end());
@@ -103,7 +103,7 @@ class SegmentWalkTest {
     }
 
     @Test
-    void valueThatHoldsTheImageOfARecordIsNoPlaceToBegin() throws IOException {
+    void recordImageInsideAValueIsNotAValidStart() throws IOException {
         image.put("a", "1");
         String record = SegmentImage.text(image.toBytes()).substring(SegmentHeader.LENGTH);
         image.put("b", record);

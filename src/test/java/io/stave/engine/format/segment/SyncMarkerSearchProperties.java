@@ -12,13 +12,13 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
-/** Sync markers are found wherever they lie, and nothing else is taken for one (I4). */
+/** Property tests: sync markers are found at any offset, and nothing else is mistaken for one (I4). */
 class SyncMarkerSearchProperties {
 
     private static final int LENGTH = RecordFormat.SYNC_MARKER_LENGTH;
 
     @Property(tries = 300)
-    void theFurthestSyncMarkerIsFoundAtAnyByte(
+    void furthestSyncMarkerIsFoundAtAnyOffset(
             @ForAll @Size(max = 200) byte[] noise,
             @ForAll @Size(max = 100) byte[] more,
             @ForAll @IntRange(max = 400) int from)
@@ -38,7 +38,7 @@ class SyncMarkerSearchProperties {
     }
 
     @Example
-    void aSyncMarkerAcrossTwoWindowsIsFound() throws IOException {
+    void syncMarkerAcrossTwoWindowsIsFound() throws IOException {
         int window = 1024 * 1024;
         for (int start = window - LENGTH - 1; start <= window + 1; start++) {
             SegmentImage image = new SegmentImage();
@@ -48,7 +48,7 @@ class SyncMarkerSearchProperties {
     }
 
     @Example
-    void searchBeforeZerosGivesUpAfterAMebibyteOfThem() throws IOException {
+    void searchStopsAfterAMebibyteOfZeros() throws IOException {
         int window = 1024 * 1024;
         SegmentImage image = new SegmentImage().put("a", "1");
         int first = image.end();
@@ -66,7 +66,7 @@ class SyncMarkerSearchProperties {
     }
 
     @Property(tries = 50)
-    void everyFlippedBitOfASyncMarkerHidesIt(@ForAll @Size(max = 50) byte[] noise) throws IOException {
+    void everyBitFlipInvalidatesASyncMarker(@ForAll @Size(max = 50) byte[] noise) throws IOException {
         SegmentImage image = new SegmentImage().raw(noise);
         int at = image.end();
         byte[] bytes = image.syncMarker(at).toBytes();
@@ -79,7 +79,7 @@ class SyncMarkerSearchProperties {
     }
 
     @Example
-    void aSyncMarkerForWhatLiesBehindItIsNone() throws IOException {
+    void syncMarkerPointingForwardIsIgnored() throws IOException {
         SegmentImage image = new SegmentImage();
         assertEquals(0, search(image, image.syncMarker(image.end() + 1).toBytes(), 0));
     }

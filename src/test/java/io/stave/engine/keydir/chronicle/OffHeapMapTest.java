@@ -3,7 +3,7 @@ package io.stave.engine.keydir.chronicle;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.engine.keydir.KeyRange;
+import io.stave.engine.keydir.KeySlice;
 import io.stave.engine.keydir.NeedsChronicle;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
@@ -13,14 +13,14 @@ class OffHeapMapTest {
 
     private static Probe probe(int i) {
         ByteBuffer bytes = ByteBuffer.allocate(Integer.BYTES).putInt(0, i);
-        Probe probe = Probe.of(new KeyRange().at(bytes, 0, Integer.BYTES));
-        probe.place.set(i, i, i);
+        Probe probe = Probe.of(new KeySlice().at(bytes, 0, Integer.BYTES));
+        probe.value.set(i, i, i);
         return probe;
     }
 
     @Test
     void overfullMapCanBeCopiedToALargerOne() {
-        OffHeapMap map = new OffHeapMap(new Plan(256, 4));
+        OffHeapMap map = new OffHeapMap(new MapCapacity(256, 4));
         for (int i = 0; i < 256; i++) {
             map.put(probe(i));
         }
@@ -34,7 +34,7 @@ class OffHeapMapTest {
             // Full for good.
         }
         assertTrue(i > 256, i + " keys");
-        OffHeapMap larger = new OffHeapMap(new Plan(2L * i, 4));
+        OffHeapMap larger = new OffHeapMap(new MapCapacity(2L * i, 4));
         assertEquals(4L * i, map.copyTo(larger, true));
         for (int j = 0; j < i; j++) {
             assertTrue(larger.get(probe(j)), "key " + j);

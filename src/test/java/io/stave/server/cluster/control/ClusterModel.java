@@ -5,11 +5,11 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.control.ClusterState.Joining;
-import io.stave.server.cluster.group.Comparison.Result;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.members.CatchUp;
-import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
+import io.stave.server.cluster.members.CatchUpTracker;
+import io.stave.server.cluster.members.NodeReport;
 import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.ShardMap;
@@ -29,7 +29,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A cluster in memory, to which steps are done as nodes would do them: for tests of planners. */
+/** An in-memory cluster for planner tests. It applies steps as real nodes would. */
 final class ClusterModel {
 
     /** A replica on a node. */
@@ -68,7 +68,7 @@ final class ClusterModel {
             List.of(new Part(GroupContext.HOME, Slots.ALL, List.of(), List.of(), 0, 0, 0)),
             List.of());
     Epochs epochs = Epochs.NONE;
-    int forms = Forms.LATEST;
+    int forms = FeatureVersions.LATEST;
 
     /** The nodes of the first release. */
     final Set<PeerId> old = new HashSet<>();
@@ -84,9 +84,9 @@ final class ClusterModel {
 
     private final Map<Integer, Group> groups = new TreeMap<>();
     private final Map<Endpoint, Map<Integer, Replica>> replicas = new HashMap<>();
-    private Map<Symptom, Integer> lasting = Map.of();
+    private Map<ShardCondition, Integer> lasting = Map.of();
     private ShardView earlier = new ShardView(List.of(), List.of(), Map.of());
-    private final CatchUp catchUp = new CatchUp();
+    private final CatchUpTracker catchUp = new CatchUpTracker();
     private int names = 100;
 
     /** A cluster of so many nodes, which all vote. */
@@ -105,10 +105,18 @@ final class ClusterModel {
         return Stream.concat(voters.stream(), learners.stream()).toList();
     }
 
-    private Report report(PeerId node) {
+    private NodeReport report(PeerId node) {
         Struct said = Fields.of(
-                "name", node.toString(), "region", places.getOrDefault(node, ""), "weight", 1, "forms", Forms.FIRST);
-        return Report.decode(old.contains(node) ? said : Fields.concat(Forms.encode(Forms.LATEST), said));
+                "name",
+                node.toString(),
+                "region",
+                places.getOrDefault(node, ""),
+                "weight",
+                1,
+                "forms",
+                FeatureVersions.FIRST);
+        return NodeReport.decode(
+                old.contains(node) ? said : Fields.concat(FeatureVersions.encode(FeatureVersions.LATEST), said));
     }
 
     private ShardState state(int number, Replica replica) {
@@ -180,12 +188,12 @@ final class ClusterModel {
         });
         ShardView now = view();
         catchUp.observe(now);
-        lasting = Symptom.count(map, now, epochs, lasting, earlier, catchUp);
+        lasting = ShardCondition.count(map, now, epochs, lasting, earlier, catchUp);
         earlier = now;
     }
 
     ClusterState state() {
-        Map<PeerId, Report> reports = new HashMap<>();
+        Map<PeerId, NodeReport> reports = new HashMap<>();
         members().forEach(node -> reports.put(node, report(node)));
         return new ClusterState(
                 self,
@@ -210,7 +218,7 @@ final class ClusterModel {
      */
     List<Step> settle(Planner planner, Consumer<Step> check) {
         List<Step> steps = new ArrayList<>();
-        for (int idle = 0; idle < 2 * ReplicaPlanner.LOOKS_AT_NEW; ) {
+        for (int idle = 0; idle < 2 * ReplicaPlanner.NEW_REPLICA_TICKS; ) {
             pass();
             Step step = planner.next(state());
             if (step == null) {
@@ -233,26 +241,26 @@ final class ClusterModel {
     }
 
     void take(Step step) {
-        if (step instanceof ShardStep.Both both) {
+        if (step instanceof ShardStep.Sequence both) {
             take(both.first());
             take(both.then());
         } else if (step instanceof NodeStep nodes) {
             take(nodes);
-        } else if (step instanceof ShardStep.Save save) {
+        } else if (step instanceof ShardStep.SaveMap save) {
             ShardMap next = save.map();
             map = new ShardMap(next.version() + 1, next.next(), next.wanted(), next.parts(), next.leaving());
-        } else if (step instanceof ShardStep.Give give) {
+        } else if (step instanceof ShardStep.Split give) {
             Group made = new Group();
             groups.put(give.into(), made);
             make(give, give.voters(), made.voters);
             make(give, give.learners(), made.learners);
-        } else if (step instanceof ShardStep.Host host) {
+        } else if (step instanceof ShardStep.CreateReplica host) {
             host(host.shard(), new PeerId(host.node(), names++), 0);
-        } else if (step instanceof ShardStep.Feed feed) {
+        } else if (step instanceof ShardStep.AddLearner feed) {
             groups.get(feed.shard()).learners.add(feed.replica());
-        } else if (step instanceof ShardStep.Ask ask) {
+        } else if (step instanceof ShardStep.ReplicaRequest ask) {
             take(ask);
-        } else if (step instanceof ShardStep.GoOn alone) {
+        } else if (step instanceof ShardStep.ForceSingleVoter alone) {
             Group group = groups.get(alone.shard());
             group.voters.clear();
             group.learners.clear();
@@ -261,7 +269,7 @@ final class ClusterModel {
         }
     }
 
-    private void make(ShardStep.Give give, List<PeerId> members, List<PeerId> into) {
+    private void make(ShardStep.Split give, List<PeerId> members, List<PeerId> into) {
         members.forEach(member -> {
             host(give.into(), member, 100);
             into.add(member);
@@ -272,7 +280,7 @@ final class ClusterModel {
         replicas.computeIfAbsent(name.getEndpoint(), unused -> new TreeMap<>()).put(shard, new Replica(name, applied));
     }
 
-    private void take(ShardStep.Ask ask) {
+    private void take(ShardStep.ReplicaRequest ask) {
         Group group = groups.get(ask.shard());
         switch (ask.what().name()) {
             case "add-replica" -> group.voters.add(ask.replica());
@@ -302,16 +310,16 @@ final class ClusterModel {
         } else if (step instanceof NodeStep.Remove remove) {
             voters.remove(remove.member());
             learners.remove(remove.member());
-        } else if (step instanceof NodeStep.Change change) {
+        } else if (step instanceof NodeStep.ChangeRole change) {
             take(new NodeStep.Remove(change.member(), ""));
             (change.votes() ? voters : learners).add(change.member());
-        } else if (step instanceof NodeStep.Return back) {
+        } else if (step instanceof NodeStep.FinishRoleChange back) {
             (back.votes() ? voters : learners).add(back.member());
-            take(new NodeStep.Save(regions.changing("")));
-        } else if (step instanceof NodeStep.Save save) {
+            take(new NodeStep.SaveRegions(regions.changing("")));
+        } else if (step instanceof NodeStep.SaveRegions save) {
             Regions next = save.regions();
             regions = new Regions(next.version() + 1, next.primary(), next.changing(), next.nodes());
-        } else if (step instanceof NodeStep.HandOver next) {
+        } else if (step instanceof NodeStep.TransferLeadership next) {
             self = next.next();
         }
     }

@@ -1,9 +1,9 @@
 package io.stave.server.cluster.control;
 
 /**
- * One case of {@link InterruptionTest}: a fault of one node at one moment of a procedure.
+ * One case of {@link InterruptionTest}: a fault on one node at one point of a procedure.
  *
- * @param moment counted from 0, as in the undisturbed run
+ * @param moment the index of the point in the fault-free run, from 0
  * @param node the number of the node that fails
  */
 record Interruption(SimulatedProcedure procedure, int shards, int moment, int node, Fault fault, boolean comesBack) {

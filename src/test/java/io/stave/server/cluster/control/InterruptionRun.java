@@ -12,8 +12,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plays one procedure on a cluster at rest, undisturbed or with one {@link Interruption}. The network loses nothing
- * else, so a run with a fault equals the undisturbed one up to that moment.
+ * Runs one procedure on an idle cluster, with or without an {@link Interruption}. The network is otherwise reliable, so
+ * a run with a fault is identical to the fault-free run up to that point.
  */
 final class InterruptionRun {
 

@@ -3,7 +3,7 @@ package io.stave.server.cluster.control;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.server.cluster.control.Simulation.Violation;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,12 +23,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Interrupts each {@link SimulatedProcedure} before and after each of its steps, with each fault of each node.
- * {@link SimulationChecks} and {@link SimulatedClients} watch meanwhile, and in the end the {@link SimulationGoal} is
- * reached.
+ * Interrupts each {@link SimulatedProcedure} before and after each of its steps, with every fault on every node.
+ * {@link SimulationChecks} and {@link SimulatedClients} check invariants throughout, and the cluster must end up in the
+ * {@link SimulationGoal}.
  *
- * <p>{@code -Dstave.interruption=ADD/2/7/3/KILL/never} plays one case and prints what happens. It names the procedure,
- * the shards, the moment and the node. A regular expression such as {@code ADD/.*} plays several.
+ * <p>{@code -Dstave.interruption=ADD/2/7/3/KILL/never} runs a single case and prints a trace. The value names the
+ * procedure, the shard count, the point and the node. A regular expression such as {@code ADD/.*} selects several
+ * cases.
  */
 @Tag("proof")
 class InterruptionTest {
@@ -37,7 +38,7 @@ class InterruptionTest {
     private static final List<Integer> SHARDS = List.of(1, 2);
 
     /** A sample takes a prime above the number of nodes and of faults, and so meets all of them. */
-    private static final int STRIDE = Proof.of(19, 7, 1);
+    private static final int STRIDE = TestDepth.of(19, 7, 1);
 
     private static final int FAILURES_SHOWN = 30;
 
@@ -67,9 +68,9 @@ class InterruptionTest {
     }
 
     @Test
-    void eachProcedureSurvivesEachFaultAtEachStep() {
+    void proceduresSurviveEveryFaultAtEveryStep() {
         List<Interruption> chosen = CHOSEN == null
-                ? Proof.every(STRIDE, CASES)
+                ? TestDepth.every(STRIDE, CASES)
                 : CASES.stream().filter(one -> one.toString().matches(CHOSEN)).toList();
         if (chosen.isEmpty()) {
             fail("there is no case " + CHOSEN);
@@ -119,12 +120,12 @@ class InterruptionTest {
 
     /** If this fails, {@link SimulatedProcedure} lacks the procedure that takes the new step. */
     @Test
-    void eachKindOfStepIsInterrupted() {
+    void casesCoverEveryKindOfStep() {
         assertEquals(Simulation.allKinds(), KINDS);
     }
 
     @Test
-    void thePageCountsTheCases() throws IOException {
+    void documentedCaseCountsAreCurrent() throws IOException {
         List<String> table = new ArrayList<>();
         for (SimulatedProcedure procedure : SimulatedProcedure.values()) {
             String name = procedure.name().toLowerCase(Locale.ROOT).replace('_', ' ');

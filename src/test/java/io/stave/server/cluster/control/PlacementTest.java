@@ -3,9 +3,9 @@ package io.stave.server.cluster.control;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.server.cluster.control.Placement.Assignment;
 import io.stave.server.cluster.control.Placement.Node;
-import io.stave.server.cluster.control.Placement.Places;
-import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.members.NodeReport;
 import io.stave.server.cluster.wire.Fields;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clusters that exist in memory alone: where the replicas are to be, and what moves when nodes come and go. */
+/** Tests replica placement, and how many replicas move when nodes are added or removed. */
 class PlacementTest {
 
     private static final int REPLICAS = 3;
@@ -71,7 +71,7 @@ class PlacementTest {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 4, 10, 100})
-    void aNewNodeGetsItsShareAndLittleElseMoves(int count) {
+    void newNodeGetsItsShareWithMinimalMovement(int count) {
         List<Node> nodes = nodes(count);
         Map<Integer, List<String>> before = Placement.of(nodes, REPLICAS, shards(2 * count));
         assertEven(before, count);
@@ -91,13 +91,13 @@ class PlacementTest {
 
     @Test
     @Tag("long")
-    void thatHoldsForAThousandNodesToo() {
-        aNewNodeGetsItsShareAndLittleElseMoves(1_000);
+    void movementStaysMinimalWithAThousandNodes() {
+        newNodeGetsItsShareWithMinimalMovement(1_000);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {3, 4, 10, 100})
-    void aNodeWhoseWeightChangesGetsItsShareAndLittleElseMoves(int count) {
+    void weightChangeRebalancesWithMinimalMovement(int count) {
         List<Node> nodes = nodes(count);
         int shards = 4 * count;
         Map<Integer, List<String>> before = Placement.of(nodes, REPLICAS, shards(shards));
@@ -123,21 +123,22 @@ class PlacementTest {
     }
 
     @Test
-    void aNodeCountsAsItHasSaidAndKeepsWhatItHasUntilThen() {
+    void nodeUsesReportedWeightAndKeepsReplicasUntilItReports() {
         assertEquals(
                 new Node("a", "north", 3, true),
-                Node.of("a", Report.decode(Fields.of("zone", "north", "weight", 3)), true));
+                Node.of("a", NodeReport.decode(Fields.of("zone", "north", "weight", 3)), true));
         assertEquals(
                 new Node("a", "", 3, false),
-                Node.of("a", Report.decode(Fields.of("weight", 3, "shortOfSpace", true)), true));
-        assertEquals(new Node("a", "", 3, false), Node.of("a", Report.decode(Fields.of("weight", 3)), false));
+                Node.of("a", NodeReport.decode(Fields.of("weight", 3, "shortOfSpace", true)), true));
+        assertEquals(new Node("a", "", 3, false), Node.of("a", NodeReport.decode(Fields.of("weight", 3)), false));
         for (Object unsuitable : List.of(0, -2, 1_000, Double.NaN, "2")) {
             assertEquals(
                     1,
-                    Node.of("a", Report.decode(Fields.of("weight", unsuitable)), true)
+                    Node.of("a", NodeReport.decode(Fields.of("weight", unsuitable)), true)
                             .weight());
         }
-        assertEquals(1, Node.of("a", Report.decode(Fields.of("zone", "")), true).weight(), "where nobody has said");
+        assertEquals(
+                1, Node.of("a", NodeReport.decode(Fields.of("zone", "")), true).weight(), "where nobody has said");
 
         List<Node> nodes = nodes(6);
         nodes.set(0, new Node(nodes.get(0).name(), "", 3, true));
@@ -147,7 +148,7 @@ class PlacementTest {
     }
 
     @Test
-    void replicasLieInDifferentZonesAndHeavyNodesHaveMore() {
+    void replicasSpanZonesAndFollowWeights() {
         List<Node> nodes = new ArrayList<>();
         for (int number = 0; number < 9; number++) {
             nodes.add(new Node("10.0.0." + number + ":7380", "zone" + number % 3, number < 3 ? 2 : 1, true));
@@ -173,7 +174,7 @@ class PlacementTest {
                         REPLICAS, members.stream().map(zones::get).distinct().count()));
     }
 
-    private static Map<Integer, List<String>> all(Map<Integer, Places> placed) {
+    private static Map<Integer, List<String>> all(Map<Integer, Assignment> placed) {
         Map<Integer, List<String>> all = new HashMap<>();
         placed.forEach((shard, places) -> all.put(
                 shard,
@@ -183,11 +184,11 @@ class PlacementTest {
     }
 
     @Test
-    void eachOtherRegionHasOneReplicaOfEachShardSpreadOverItsNodes() {
+    void secondaryRegionsGetOneReplicaPerShardEvenlySpread() {
         List<Node> nodes = nodes(13);
         Map<String, List<Node>> regions =
                 new TreeMap<>(Map.of("us", nodes.subList(0, 5), "eu", nodes.subList(5, 9), "ap", nodes.subList(9, 11)));
-        Map<Integer, Places> placed = Placement.of(regions, "us", REPLICAS, shards(40));
+        Map<Integer, Assignment> placed = Placement.of(regions, "us", REPLICAS, shards(40));
         placed.values().forEach(places -> assertEquals(2, places.learners().size()));
         Map<String, Integer> loads = loads(all(placed));
         nodes.subList(0, 5).forEach(node -> assertEquals(24, loads.get(node.name()), 1));
@@ -196,11 +197,11 @@ class PlacementTest {
         assertEquals(placed, Placement.of(regions, "us", REPLICAS, all(placed)));
 
         regions.put("ap", nodes.subList(9, 12));
-        Map<Integer, Places> grown = Placement.of(regions, "us", REPLICAS, all(placed));
+        Map<Integer, Assignment> grown = Placement.of(regions, "us", REPLICAS, all(placed));
         assertEquals(13, moved(all(placed), all(grown)), 1);
 
         // Another region votes: it has one replica of each by now, and the others keep one.
-        Map<Integer, Places> turned = Placement.of(regions, "eu", REPLICAS, all(grown));
+        Map<Integer, Assignment> turned = Placement.of(regions, "eu", REPLICAS, all(grown));
         assertEquals(2 * 40, moved(all(grown), all(turned)), 2);
         turned.forEach((shard, places) -> assertEquals(
                 REPLICAS,
@@ -212,7 +213,7 @@ class PlacementTest {
 
     /** Whoever follows it adds one replica or gives up one, and asks again. */
     @Test
-    void singleStepsLeadThere() {
+    void singleStepsConvergeOnThePlacement() {
         Random random = new Random(7);
         for (int round = 0; round < 30; round++) {
             List<Node> nodes = new ArrayList<>();

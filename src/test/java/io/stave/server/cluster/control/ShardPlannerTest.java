@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.route.ReplicaProtocol;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardMap.Part;
@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** How many shards there are, and which nodes have them. */
+/** Tests the planning of shard splits and replica moves. */
 class ShardPlannerTest {
 
     private final ShardPlanner planner = new ShardPlanner();
@@ -35,7 +35,7 @@ class ShardPlannerTest {
 
     private ClusterModel divided(int nodes, int shards) {
         ClusterModel cluster = new ClusterModel(nodes);
-        cluster.map = cluster.map.wanting(shards);
+        cluster.map = cluster.map.withMinShards(shards);
         List<Step> unused = settle(cluster);
         assertEquals(shards, cluster.map.shards().size());
         assertTrue(cluster.map.parts().stream().allMatch(part -> part.parent() == 0 && part.into() == 0));
@@ -53,27 +53,27 @@ class ShardPlannerTest {
     }
 
     @Test
-    void aClusterHasNoShardsUntilSomebodyWantsThem() {
+    void clusterHasNoShardsUntilRequested() {
         ClusterModel cluster = new ClusterModel(3);
         cluster.pass();
         assertNull(planner.next(cluster.state()));
     }
 
     @Test
-    void aNewShardInheritsWhenAllNodesKnowHow() {
+    void childInheritsStateOnlyIfAllNodesSupportIt() {
         ClusterModel cluster = new ClusterModel(3);
-        cluster.map = cluster.map.wanting(1).dividing(1, 0);
+        cluster.map = cluster.map.withMinShards(1).beginSplit(1, 0);
         cluster.pass();
-        for (int forms : new int[] {Forms.FIRST, Forms.INHERITANCE}) {
+        for (int forms : new int[] {FeatureVersions.FIRST, FeatureVersions.INHERITANCE}) {
             cluster.forms = forms;
-            assertTrue(planner.next(cluster.state()) instanceof ShardStep.Both both
-                    && both.first() instanceof ShardStep.Give give
-                    && give.inherits() == (forms == Forms.INHERITANCE));
+            assertTrue(planner.next(cluster.state()) instanceof ShardStep.Sequence both
+                    && both.first() instanceof ShardStep.Split give
+                    && give.inherits() == (forms == FeatureVersions.INHERITANCE));
         }
     }
 
     @Test
-    void thereAreAsManyShardsAsWantedWithThreeReplicasEachSpreadOverTheNodes() {
+    void requestedShardsGetThreeEvenlySpreadReplicas() {
         ClusterModel cluster = divided(5, 10);
         for (Part part : cluster.map.shards()) {
             assertEquals(ShardMap.REPLICAS, cluster.voters(part.number()).size());
@@ -85,11 +85,11 @@ class ShardPlannerTest {
     }
 
     @Test
-    void aReplicaThatIsLostIsMadeAgainWhenItIsSeenToBeMissingForAWhile() {
+    void lostReplicaIsRecreatedAfterAGracePeriod() {
         ClusterModel cluster = divided(3, 1);
         PeerId lost = cluster.voters(2).get(2);
         cluster.lose(lost, 2);
-        for (int look = 1; look < ReplicaPlanner.LOOKS; look++) {
+        for (int look = 1; look < ReplicaPlanner.CONFIRM_TICKS; look++) {
             cluster.pass();
             assertNull(planner.next(cluster.state()));
         }
@@ -129,7 +129,7 @@ class ShardPlannerTest {
         }
         assertFalse(cluster.voters.contains(node(4)));
         cluster.stuck.clear();
-        run(cluster, Symptom.AVOIDED_LOOKS + 60);
+        run(cluster, ShardCondition.AVOIDED_TICKS + 60);
         assertTrue(cluster.map.shards().stream()
                 .anyMatch(part -> nodes(part.members()).containsAll(nodes(5))));
     }
@@ -166,14 +166,14 @@ class ShardPlannerTest {
         for (int second = 0; second < 30; second++) {
             cluster.pass();
             Step step = planners.next(cluster.state());
-            assertTrue(step == null || step instanceof ShardStep.Host, "" + step);
+            assertTrue(step == null || step instanceof ShardStep.CreateReplica, "" + step);
         }
-        assertTrue(planners.lasting().containsKey(Symptom.avoided(node(4).getEndpoint())));
+        assertTrue(planners.lasting().containsKey(ShardCondition.avoided(node(4).getEndpoint())));
     }
 
     /** It may come back, and what it has need not be copied. */
     @Test
-    void aNodeThatIsDownKeepsItsReplicas() {
+    void downNodeKeepsItsReplicas() {
         ClusterModel cluster = divided(4, 1);
         PeerId down = cluster.voters(2).get(2);
         cluster.silent.add(cluster.member(down));
@@ -181,7 +181,7 @@ class ShardPlannerTest {
     }
 
     @Test
-    void aNodeThatIsToLeaveIsEmptiedFirst() {
+    void leavingNodeIsDrainedFirst() {
         ClusterModel cluster = divided(4, 4);
         PeerId leaving = node(2);
         cluster.map = cluster.map.leaving(List.of(leaving.toString()));
@@ -201,8 +201,8 @@ class ShardPlannerTest {
     private ClusterModel twoShardsInTwoRegions() {
         ClusterModel cluster = new ClusterModel(4);
         cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu", node(4), "eu"));
-        List<Step> unused = cluster.settle(new VotePlanner());
-        cluster.map = cluster.map.wanting(2);
+        List<Step> unused = cluster.settle(new MembershipPlanner());
+        cluster.map = cluster.map.withMinShards(2);
         List<Step> unusedToo = settle(cluster);
         return cluster;
     }
@@ -217,13 +217,13 @@ class ShardPlannerTest {
     }
 
     @Test
-    void eachOtherRegionHasOneReplicaThatDoesNotVote() {
+    void secondaryRegionsGetOneLearnerEach() {
         ClusterModel cluster = twoShardsInTwoRegions();
         assertVoteIn(cluster, nodes(1, 2), nodes(3, 4));
     }
 
     @Test
-    void shardsMoveWhenAnotherRegionBecomesThePrimaryOne() {
+    void shardsFollowAChangeOfPrimaryRegion() {
         ClusterModel cluster = twoShardsInTwoRegions();
         cluster.regions = cluster.regions.withPrimary("eu");
         List<Step> steps = settle(cluster);
@@ -233,11 +233,11 @@ class ShardPlannerTest {
 
     /** Else the shards would give up replicas for some that cannot be made. */
     @Test
-    void shardsStayWhereTheyAreWhileMostOfThePrimaryRegionDoesNotAnswer() {
+    void shardsStayPutWhileMostOfThePrimaryRegionIsDown() {
         ClusterModel cluster = new ClusterModel(5);
         cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu", node(4), "eu", node(5), "eu"));
-        List<Step> unused = cluster.settle(new VotePlanner());
-        cluster.map = cluster.map.wanting(1);
+        List<Step> unused = cluster.settle(new MembershipPlanner());
+        cluster.map = cluster.map.withMinShards(1);
         List<Step> unusedToo = settle(cluster);
         cluster.regions = cluster.regions.withPrimary("eu");
         cluster.silent.addAll(List.of(node(3), node(4)));
@@ -245,7 +245,7 @@ class ShardPlannerTest {
     }
 
     @Test
-    void aReplicaVotesWhenItHasData() {
+    void replicaIsPromotedOnlyAfterCatchingUp() {
         ClusterModel cluster = divided(4, 1);
         PeerId lost = cluster.voters(2).get(2);
         cluster.lose(lost, 2);
@@ -260,7 +260,7 @@ class ShardPlannerTest {
 
     /** What is missing may still be needed to vote. */
     @Test
-    void aShardGivesUpNoReplicaIfMostOfTheOthersDoNotAnswer() {
+    void noReplicaIsDroppedWithoutAReachableMajority() {
         ClusterModel cluster = divided(3, 1);
         cluster.lose(cluster.voters(2).get(2), 2);
         cluster.silent.add(cluster.member(cluster.voters(2).get(1)));
@@ -269,15 +269,15 @@ class ShardPlannerTest {
 
     /** Its group may just have changed, and the node not have heard of it. */
     @Test
-    void aReplicaIsDeletedWhenItIsInNoGroupForAWhile() {
+    void orphanedReplicaIsDeletedAfterAGracePeriod() {
         ClusterModel cluster = divided(4, 1);
         PeerId spare = IntStream.rangeClosed(1, 4)
                 .mapToObj(ClusterModel::node)
                 .filter(node -> !nodes(cluster.voters(2)).contains(node.getEndpoint()))
                 .findFirst()
                 .orElseThrow();
-        cluster.take(new ShardStep.Host(spare.getEndpoint(), 2));
-        for (int look = 1; look < ReplicaPlanner.LOOKS; look++) {
+        cluster.take(new ShardStep.CreateReplica(spare.getEndpoint(), 2));
+        for (int look = 1; look < ReplicaPlanner.CONFIRM_TICKS; look++) {
             cluster.pass();
             assertNull(planner.next(cluster.state()));
         }
@@ -287,9 +287,9 @@ class ShardPlannerTest {
 
     /** Until then the shard that was divided has to keep what it is made of. */
     @Test
-    void aDivisionEndsWhenAllReplicasAreMade() {
+    void splitCompletesWhenAllReplicasExist() {
         ClusterModel cluster = new ClusterModel(3);
-        cluster.map = cluster.map.wanting(1);
+        cluster.map = cluster.map.withMinShards(1);
         cluster.silent.add(node(3));
         List<Step> unused = settle(cluster);
         assertEquals(1, cluster.map.shards().get(0).parent());
@@ -300,17 +300,20 @@ class ShardPlannerTest {
 
     /** A shard has forgotten it, for the cluster has gone on without nodes. */
     @Test
-    void aShardGivesItsSlotsAgainIfNobodyHasMadeTheNewOne() {
+    void splitIsRepeatedIfNoNodeCreatedTheChild() {
         ClusterModel cluster = divided(3, 1);
         int made = cluster.map.next();
-        cluster.map = cluster.map.wanting(2).dividing(2, Slots.COUNT / 2).divided(2, cluster.voters(2), List.of());
+        cluster.map = cluster.map
+                .withMinShards(2)
+                .beginSplit(2, Slots.COUNT / 2)
+                .finishSplit(2, cluster.voters(2), List.of());
         List<Step> steps = settle(cluster);
-        assertTrue(steps.get(0) instanceof ShardStep.Give give && give.into() == made, "" + steps);
+        assertTrue(steps.get(0) instanceof ShardStep.Split give && give.into() == made, "" + steps);
         assertEquals(3, cluster.voters(made).size());
     }
 
     @Test
-    void aNodeStaysWhileItIsNeededInTheGroupOfAllNodes() {
+    void leavingNodeStaysWhileTheHomeGroupNeedsIt() {
         ClusterModel cluster = divided(3, 1);
         cluster.learners.add(node(4));
         cluster.map = cluster.map.leaving(List.of(node(2).toString()));
@@ -321,7 +324,7 @@ class ShardPlannerTest {
 
     /** Nobody knows whether it has a replica that is needed. */
     @Test
-    void noNodeLeavesWhileAShardIsLedByNobody() {
+    void noNodeLeavesWhileAShardIsLeaderless() {
         ClusterModel cluster = divided(7, 1);
         List<PeerId> group = cluster.voters(2).stream().map(cluster::member).toList();
         PeerId leaving = cluster.voters.stream()
@@ -335,31 +338,31 @@ class ShardPlannerTest {
     }
 
     @Test
-    void aShardWithTooMuchDataIsDivided() {
+    void oversizedShardIsSplit() {
         ClusterModel cluster = divided(3, 1);
-        cluster.bytes = ShardPlanner.MOST_BYTES + 1;
+        cluster.bytes = ShardPlanner.MAX_SHARD_BYTES + 1;
         cluster.pass();
         Step step = planner.next(cluster.state());
-        assertTrue(step instanceof ShardStep.Save save && save.map().part(2).into() != 0, "" + step);
+        assertTrue(step instanceof ShardStep.SaveMap save && save.map().part(2).into() != 0, "" + step);
     }
 
     @Test
-    void aShardThatIsBusyForAMinuteIsDividedIfANodeHasNothingToDo() {
+    void shardBusyForAMinuteIsSplitIfANodeIsIdle() {
         ClusterModel cluster = divided(3, 1);
-        cluster.writes = Symptom.MOST_WRITES + 1;
-        for (int look = 0; look < ShardPlanner.BUSY_LOOKS; look++) {
+        cluster.writes = ShardCondition.BUSY_WRITES_PER_SECOND + 1;
+        for (int look = 0; look < ShardPlanner.BUSY_TICKS; look++) {
             assertNull(planner.next(cluster.state()));
             cluster.pass();
         }
         assertNotNull(planner.next(cluster.state()));
         ClusterModel full = divided(3, 3);
-        full.writes = Symptom.MOST_WRITES + 1;
+        full.writes = ShardCondition.BUSY_WRITES_PER_SECOND + 1;
         assertEquals(List.of(), settle(full));
     }
 
     /** Without the first one the others would need the one that is lost. */
     @Test
-    void aNodeThatIsLostHoldsUpNobodyIfItIsToLeaveToo() {
+    void lostLeavingNodeDoesNotBlockOtherRemovals() {
         ClusterModel cluster = divided(3, 1);
         cluster.silent.add(node(3));
         cluster.map = cluster.map.leaving(List.of(node(2).toString(), node(3).toString()));
@@ -369,12 +372,12 @@ class ShardPlannerTest {
 
     /** Its shard may need it, if another replica was lost a moment ago. */
     @Test
-    void aNodeStaysWhileAShardCannotDoWithoutIt() {
+    void leavingNodeStaysWhileAShardNeedsIt() {
         ClusterModel cluster = divided(3, 1);
         PeerId leaving = cluster.voters(2).get(2);
         cluster.map = cluster.map.leaving(List.of(cluster.member(leaving).toString()));
         cluster.damage(cluster.voters(2).get(1), 2);
-        for (int look = 1; look < ReplicaPlanner.LOOKS; look++) {
+        for (int look = 1; look < ReplicaPlanner.CONFIRM_TICKS; look++) {
             cluster.pass();
             assertNull(planner.next(cluster.state()));
         }
@@ -383,7 +386,7 @@ class ShardPlannerTest {
 
     /** Else the next loss would stop the shard, though there is a node that could have the data. */
     @Test
-    void aShardIsNotMadeSmallerBecauseANodeDoesNotAnswerForAMoment() {
+    void briefOutageDoesNotShrinkAShard() {
         ClusterModel cluster = divided(4, 1);
         PeerId leaving = cluster.member(cluster.voters(2).get(2));
         PeerId silent = cluster.voters.stream()
@@ -401,10 +404,10 @@ class ShardPlannerTest {
 
     /** Out of the group it would never hear that it is to make one. */
     @Test
-    void aReplicaStaysUntilWhatIsToBeMadeOfItIsThere() {
+    void parentReplicaStaysUntilItsChildExists() {
         ClusterModel cluster = divided(4, 1);
         PeerId silent = cluster.voters(2).get(2);
-        cluster.map = cluster.map.wanting(2);
+        cluster.map = cluster.map.withMinShards(2);
         while (cluster.map.shards().size() < 2) {
             cluster.pass();
             cluster.take(planner.next(cluster.state()));
@@ -414,10 +417,10 @@ class ShardPlannerTest {
         cluster.map = cluster.map.leaving(List.of(cluster.member(silent).toString()));
         List<Step> steps = settle(cluster);
         List<Integer> givenUp = steps.stream()
-                .filter(step -> step instanceof ShardStep.Ask ask
+                .filter(step -> step instanceof ShardStep.ReplicaRequest ask
                         && ask.what().equals(ReplicaProtocol.REMOVE)
                         && ask.replica().equals(silent))
-                .map(step -> ((ShardStep.Ask) step).shard())
+                .map(step -> ((ShardStep.ReplicaRequest) step).shard())
                 .toList();
         assertEquals(List.of(made, 2), givenUp);
     }

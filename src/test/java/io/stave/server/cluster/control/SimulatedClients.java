@@ -6,7 +6,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Write to each group once a second, and fail if one acknowledges nothing though most of its voters with data live. */
+/**
+ * Simulated clients that write to each group once per second. They fail the test if a group acknowledges nothing while
+ * a majority of its voters is alive and has data.
+ */
 final class SimulatedClients {
 
     /** So long a group may take after a fault, or after its majority is back. */
@@ -76,7 +79,7 @@ final class SimulatedClients {
             return;
         }
         List<PeerId> newest = simulation.newestVoters(group);
-        if (ChangesToTwo.isOne(last.members.voters(), newest) && !hasMajority(group, newest)) {
+        if (TwoVoterChanges.isOne(last.members.voters(), newest) && !hasMajority(group, newest)) {
             seen.isExcused = simulation.changesToTwo.excuses(group, newest);
             seen.withOneOfTwo = now;
         }

@@ -5,7 +5,7 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.control.ClusterState.Joining;
 import io.stave.server.cluster.control.RecoveryProtocol.LeadAlone;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.route.Regions;
@@ -26,27 +26,27 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link Controller} and {@link Admission} do on a simulated node, with the same planners, steps, applicants and
- * wishes.
+ * The simulated counterpart of {@link Controller} and {@link MembershipService}. It uses the real planners, steps, join
+ * requests and request validation.
  */
-final class SimulatedController implements Cluster {
+final class SimulatedController implements ClusterOperations {
 
     private static final int STEP_MILLIS = 30_000;
-    private static final int LOOKS_BETWEEN_CALLS = 10;
+    private static final int POLLS_BETWEEN_CALLS = 10;
     private static final int WRITE_MILLIS = 10_000;
     private static final int ANSWER_MILLIS = 3_000;
 
     private final SimulatedNode node;
     private final Simulation simulation;
     private final Planners planners = new Planners();
-    private final Applicants applicants;
+    private final JoinRequests applicants;
     private CompletableFuture<?> underWay = CompletableFuture.completedFuture(null);
     private int looks;
 
     SimulatedController(SimulatedNode node) {
         this.node = node;
         this.simulation = node.simulation;
-        Applicants.Timer timer = new Applicants.Timer() {
+        JoinRequests.Timer timer = new JoinRequests.Timer() {
             @Override
             public long nanos() {
                 return TimeUnit.MILLISECONDS.toNanos(simulation.now());
@@ -57,7 +57,7 @@ final class SimulatedController implements Cluster {
                 node.after(millis, task);
             }
         };
-        this.applicants = new Applicants(
+        this.applicants = new JoinRequests(
                 member -> node.call(member.getEndpoint(), () -> isUpToDate(member))
                         .handle((yes, failure) -> yes != null && yes),
                 timer,
@@ -74,32 +74,32 @@ final class SimulatedController implements Cluster {
 
     void look() {
         if (!home().leads) {
-            planners.forget();
-            applicants.forget();
+            planners.reset();
+            applicants.reset();
         } else if (underWay.isDone()) {
-            if (node.epochs.number() > 0 && looks++ % LOOKS_BETWEEN_CALLS == 0) {
+            if (node.epochs.number() > 0 && looks++ % POLLS_BETWEEN_CALLS == 0) {
                 node.callLost();
             }
-            planners.look(map(), view(), node.epochs);
+            planners.tick(map(), view(), node.epochs);
             next(planners::next);
         }
     }
 
     private void goOn() {
         if (underWay.isDone() && home().leads) {
-            next(planners::nextOfVotes);
+            next(planners::nextMembershipStep);
         }
     }
 
     private void next(Planner planner) {
         ClusterState state = state();
-        applicants.ask(state.members(), state.voters());
+        applicants.probe(state.members(), state.voters());
         Step step = planner.next(state);
-        if (!planners.complaints().isEmpty()) {
-            throw new Simulation.Violation("a planner has failed: " + planners.complaints());
+        if (!planners.errors().isEmpty()) {
+            throw new Simulation.Violation("a planner has failed: " + planners.errors());
         }
-        if (planners.haveVoters()) {
-            applicants.answer(state);
+        if (planners.votersSettled()) {
+            applicants.completeJoined(state);
         }
         if (step != null) {
             var unused = take(now -> step).thenRun(this::goOn).exceptionally(failure -> {
@@ -121,7 +121,7 @@ final class SimulatedController implements Cluster {
                 node.peers.reports(),
                 node.peers.silent(),
                 applicants.ready(),
-                applicants.wishes(),
+                applicants.pending(),
                 regions(),
                 node.epochs,
                 home().applied.records.forms(),
@@ -168,7 +168,7 @@ final class SimulatedController implements Cluster {
                 return;
             }
             simulation.begun(node, step);
-            var unused = step.take(new WatchedCluster(node, step)).whenComplete((done, failure) -> {
+            var unused = step.execute(new WatchedCluster(node, step)).whenComplete((done, failure) -> {
                 if (failure == null) {
                     simulation.done(step);
                     next.complete(true);
@@ -261,7 +261,7 @@ final class SimulatedController implements Cluster {
     }
 
     @Override
-    public PeerId newName(Endpoint at) {
+    public PeerId newPeerId(Endpoint at) {
         return simulation.newName(at);
     }
 
@@ -291,7 +291,7 @@ final class SimulatedController implements Cluster {
     }
 
     @Override
-    public void handOver(PeerId next) {
+    public void transferLeadership(PeerId next) {
         boolean isTried = home().handOver(next);
     }
 
@@ -334,7 +334,7 @@ final class SimulatedController implements Cluster {
 
     private CompletableFuture<Boolean> add(SimulatedNode joining, PeerId name) {
         if (home().applied.records.forms() > joining.forms) {
-            joining.forms = Forms.LATEST; // Its operator follows the advice.
+            joining.forms = FeatureVersions.LATEST; // Its operator follows the advice.
             return node.failed("an older release cannot join");
         }
         PeerId before = all().stream()
@@ -353,13 +353,13 @@ final class SimulatedController implements Cluster {
     }
 
     private CompletableFuture<Boolean> makeWay(PeerId before) {
-        Wishes.requireOthers(state(), before);
+        OperatorRequests.requireRemovable(state(), before);
         return remove(before, " has come back without its data").thenApply(removed -> false);
     }
 
     private CompletableFuture<Boolean> admit(SimulatedNode joining, PeerId name) {
         PeerId replaced = joining.replaced;
-        return replaced != null && all().contains(replaced) && map().isDivided()
+        return replaced != null && all().contains(replaced) && map().isSharded()
                 ? applicants
                         .admit(name, new Joining(joining.region, null, joining.forms))
                         .thenCompose(in -> in
@@ -390,8 +390,8 @@ final class SimulatedController implements Cluster {
             if (name == null) {
                 return node.failed("there is no such node");
             }
-            Wishes.requireOthers(leader.state(), name);
-            return leader.map().isDivided()
+            OperatorRequests.requireRemovable(leader.state(), name);
+            return leader.map().isSharded()
                     ? leader.leave(name).thenApply(noted -> true)
                     : leader.remove(name, " is removed from the cluster").thenCompose(done -> leader.askNext(removed));
         });
@@ -426,26 +426,26 @@ final class SimulatedController implements Cluster {
     }
 
     private CompletableFuture<Boolean> remove(PeerId member, String why) {
-        applicants.giveUp(member);
-        return take(state -> Wishes.remove(state, member, why));
+        applicants.cancel(member);
+        return take(state -> OperatorRequests.remove(state, member, why));
     }
 
     private CompletableFuture<?> leave(PeerId leaving) {
-        return note(map -> map.leaving(
-                Wishes.emptied(map.leaving(), leaving, home().members().voters())));
+        return note(map -> map.leaving(OperatorRequests.addDraining(
+                map.leaving(), leaving, home().members().voters())));
     }
 
     /** Has the cluster have at least so many shards. */
     CompletableFuture<?> divide(int count) {
-        return atLeader(false, leader -> leader.note(map -> map.wanting(count)));
+        return atLeader(false, leader -> leader.note(map -> map.withMinShards(count)));
     }
 
     private CompletableFuture<?> note(UnaryOperator<ShardMap> wish) {
         ShardMap wanted = wish.apply(map());
-        ShardStep.Save save = new ShardStep.Save(wanted, "");
+        ShardStep.SaveMap save = new ShardStep.SaveMap(wanted, "");
         return wanted.equals(map())
                 ? CompletableFuture.completedFuture(null)
-                : save.take(new WatchedCluster(node, save))
+                : save.execute(new WatchedCluster(node, save))
                         .thenCompose(outcome ->
                                 outcome.result().done() ? CompletableFuture.completedFuture(null) : note(wish));
     }
@@ -453,8 +453,8 @@ final class SimulatedController implements Cluster {
     CompletableFuture<Boolean> makePrimary(String region) {
         return atLeader(
                 false,
-                leader -> Wishes.makePrimary(leader.state(), region) == null
+                leader -> OperatorRequests.makePrimary(leader.state(), region) == null
                         ? CompletableFuture.completedFuture(true)
-                        : leader.take(state -> Wishes.makePrimary(state, region)));
+                        : leader.take(state -> OperatorRequests.makePrimary(state, region)));
     }
 }

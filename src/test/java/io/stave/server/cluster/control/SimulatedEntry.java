@@ -3,12 +3,12 @@ package io.stave.server.cluster.control;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.ShardMap;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.KeyState;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Slots;
-import io.stave.server.service.State;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry in the log of a simulated group, and what a replica has that has applied it. Each knows the one before, so
- * logs share what they agree on.
+ * A log entry of a simulated group, together with the replica state after applying it. Each entry links to its
+ * predecessor, so logs share their common prefix.
  */
 final class SimulatedEntry {
 
@@ -55,12 +55,12 @@ final class SimulatedEntry {
 
     /** What the service has noted in a group, as its commands have left it. */
     static final class Records {
-        private final Map<Key, Value> all;
+        private final Map<NamespacedKey, Value> all;
         private @Nullable Regions regions;
         private @Nullable ShardMap map;
-        private @Nullable List<Offspring> offspring;
+        private @Nullable List<ChildShard> offspring;
 
-        Records(Map<Key, Value> all) {
+        Records(Map<NamespacedKey, Value> all) {
             this.all = all;
         }
 
@@ -75,13 +75,13 @@ final class SimulatedEntry {
         ShardMap map() {
             if (map == null) {
                 Value record = all.get(ShardMap.KEY);
-                map = record == null ? ShardMap.WHOLE : ShardMap.decode(record.bytes(), record.version());
+                map = record == null ? ShardMap.UNSHARDED : ShardMap.decode(record.bytes(), record.version());
             }
             return map;
         }
 
         int forms() {
-            return FormAgreement.read(all::get);
+            return FeatureVersionPlanner.read(all::get);
         }
 
         Slots slots() {
@@ -89,15 +89,15 @@ final class SimulatedEntry {
         }
 
         /** The groups that are to be made of the data here. */
-        List<Offspring> offspring() {
+        List<ChildShard> offspring() {
             if (offspring == null) {
-                byte[] prefix = Key.ofServers(Offspring.PREFIX).stored();
-                List<Offspring> found = new ArrayList<>();
+                byte[] prefix = NamespacedKey.clusterRecord(ChildShard.PREFIX).stored();
+                List<ChildShard> found = new ArrayList<>();
                 all.forEach((key, record) -> {
                     String name = new String(key.stored(), StandardCharsets.ISO_8859_1);
                     String start = new String(prefix, StandardCharsets.ISO_8859_1);
                     if (name.startsWith(start)) {
-                        found.add(Offspring.decode(Integer.parseInt(name.substring(start.length())), record));
+                        found.add(ChildShard.decode(Integer.parseInt(name.substring(start.length())), record));
                     }
                 });
                 found.sort((one, other) -> Integer.compare(one.group(), other.group()));
@@ -108,12 +108,12 @@ final class SimulatedEntry {
     }
 
     /** What the commands of one entry change. */
-    private static final class Writes extends State {
-        private final Map<Key, Value> all;
+    private static final class Writes extends KeyState {
+        private final Map<NamespacedKey, Value> all;
         private final long index;
         private final long time;
 
-        Writes(Map<Key, Value> all, long index, long time) {
+        Writes(Map<NamespacedKey, Value> all, long index, long time) {
             this.all = all;
             this.index = index;
             this.time = time;
@@ -125,41 +125,41 @@ final class SimulatedEntry {
         }
 
         @Override
-        public @Nullable Value get(Key key) {
+        public @Nullable Value get(NamespacedKey key) {
             return all.get(key);
         }
 
         @Override
-        public boolean has(Key key) {
+        public boolean has(NamespacedKey key) {
             return all.containsKey(key);
         }
 
         @Override
-        public Write put(Key key, Value value) {
+        public Write put(NamespacedKey key, Value value) {
             Write write = new Write(key, value);
-            write.numbered(index);
+            write.setVersion(index);
             all.put(key, value);
             return write;
         }
 
         @Override
-        public Write delete(Key key) {
+        public Write delete(NamespacedKey key) {
             Write write = new Write(key, null);
-            write.numbered(index);
+            write.setVersion(index);
             all.remove(key);
             return write;
         }
 
         @Override
-        public void missed(Key key) {}
+        public void onMissedDelete(NamespacedKey key) {}
 
         @Override
-        public long lastWrite(Key key, long behind) {
+        public long lastWrite(NamespacedKey key, long behind) {
             return 0;
         }
 
         @Override
-        public Write noteWrite(Key key, long when) {
+        public Write noteWrite(NamespacedKey key, long when) {
             throw new UnsupportedOperationException("no step does so");
         }
     }
@@ -189,7 +189,7 @@ final class SimulatedEntry {
     }
 
     /** The first of a group. */
-    static SimulatedEntry first(long index, Members members, Map<Key, Value> records) {
+    static SimulatedEntry first(long index, Members members, Map<NamespacedKey, Value> records) {
         return new SimulatedEntry(null, index, 1, members, new Records(records), null);
     }
 
@@ -204,7 +204,7 @@ final class SimulatedEntry {
     }
 
     SimulatedEntry next(long nextTerm, Transaction transaction, long time) {
-        Map<Key, Value> changed = new HashMap<>(records.all);
+        Map<NamespacedKey, Value> changed = new HashMap<>(records.all);
         Writes writes = new Writes(changed, index + 1, time);
         List<Result> results = new ArrayList<>();
         for (Command command : transaction.commands()) {

@@ -2,13 +2,13 @@ package io.stave.server.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.members.NodeReport;
 import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.node.NodeFile;
 import io.stave.server.cluster.node.NodeFile.State;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import java.util.ArrayList;
@@ -22,20 +22,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine of a {@link Simulation}: what is on its disk, and while it runs what it knows of the others and its
- * controller.
+ * A node of a {@link Simulation}: its persistent state and, while it runs, its view of its peers and its controller.
  */
 final class SimulatedNode {
 
     /** For so long somebody waits for an answer, and a request is good. */
-    static final int PATIENCE_MILLIS = 5_000;
+    static final int REQUEST_TIMEOUT_MILLIS = 5_000;
 
     private static final int SECONDS_ALONE = 5;
     private static final int LATE_MILLIS = 60_000;
     private static final int EPOCH_BITS = 32;
 
     /** What a node says of itself. */
-    record Introduction(PeerId name, Epochs epochs, List<PeerId> members, Report report) {}
+    record Introduction(PeerId name, Epochs epochs, List<PeerId> members, NodeReport report) {}
 
     final Simulation simulation;
     final int number;
@@ -43,7 +42,7 @@ final class SimulatedNode {
     String region = "";
     String zone = "";
     int weight = 1;
-    int forms = Forms.LATEST;
+    int forms = FeatureVersions.LATEST;
     boolean isShortOfSpace;
 
     // On its disk.
@@ -213,7 +212,7 @@ final class SimulatedNode {
     /** Has another node do something, which may come late, twice or never, and so may its answer. */
     <T> CompletableFuture<T> call(Endpoint to, Supplier<CompletableFuture<T>> service) {
         CompletableFuture<T> answer = new CompletableFuture<>();
-        after(PATIENCE_MILLIS, () -> fail(answer, to + " does not answer"));
+        after(REQUEST_TIMEOUT_MILLIS, () -> fail(answer, to + " does not answer"));
         SimulatedNode other = simulation.nodes.get(to);
         long sent = simulation.now();
         int of = life;
@@ -233,7 +232,7 @@ final class SimulatedNode {
             long sent,
             Supplier<CompletableFuture<T>> service,
             CompletableFuture<T> answer) {
-        if (!isUp || simulation.now() - sent > PATIENCE_MILLIS) {
+        if (!isUp || simulation.now() - sent > REQUEST_TIMEOUT_MILLIS) {
             return;
         }
         if (simulation.now() < pausedUntil) {
@@ -312,10 +311,10 @@ final class SimulatedNode {
     /** Whether another node is to be listened to. This one stops if the cluster has gone on without it. */
     boolean meets(Introduction other) {
         boolean isMember = state == State.MEMBER && other.members.contains(name);
-        if (!state.isOut() && epochs.areOver(other.epochs, isMember)) {
+        if (!state.isOut() && epochs.isSupersededBy(other.epochs, isMember)) {
             if (state == State.JOINING
                     && other.epochs.number() > epochs.number()
-                    && !other.epochs.everLost().contains(name.toString())) {
+                    && !other.epochs.allLost().contains(name.toString())) {
                 begin(other.epochs, other.members);
             } else {
                 simulation.tell(this, "is left behind");
@@ -327,7 +326,7 @@ final class SimulatedNode {
 
     /** Has lost nodes hear that the cluster has gone on without them, and those that have joined them meanwhile. */
     void callLost() {
-        for (PeerId lost : NodeFile.peers(epochs.everLost())) {
+        for (PeerId lost : NodeFile.peers(epochs.allLost())) {
             if (isElsewhere(lost)) {
                 var unused = introduceTo(lost)
                         .thenAccept(said ->
@@ -398,16 +397,16 @@ final class SimulatedNode {
         } else if (!isAlone) {
             known = home.members().all();
             if (epochs.led() < epochs.number() && home.term >> EPOCH_BITS >= epochs.number()) {
-                epochs = epochs.whenLed();
+                epochs = epochs.withLeader();
             }
         }
     }
 
-    private interface Question {
+    private interface PeerRequest {
         CompletableFuture<Boolean> ask(SimulatedNode other);
     }
 
-    private void ask(Question question, Consumer<Boolean> then) {
+    private void ask(PeerRequest question, Consumer<Boolean> then) {
         List<PeerId> others = new ArrayList<>(known);
         others.addAll(home.members().all());
         others.removeIf(other -> other.getEndpoint().equals(endpoint));
@@ -429,7 +428,7 @@ final class SimulatedNode {
         if (parent.applied == null || parent.stopped) {
             return;
         }
-        for (Offspring made : parent.applied.records.offspring()) {
+        for (ChildShard made : parent.applied.records.offspring()) {
             SimulatedEntry first = simulation.founded(made);
             if (first.members.all().contains(parent.name) && !unforgotten.contains(made.group())) {
                 boolean isLate = simulation.now() - made.time() > LATE_MILLIS;

@@ -2,7 +2,7 @@ package io.stave.server.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.control.Simulation.Moment;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.node.NodeFile.State;
 import io.stave.server.cluster.route.ShardMap;
@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a simulated cluster as CLUSTER.md says: repeats a command until the status shows that it has arrived, removes a
- * node that does not come back, and uses {@code recover} only where a majority is lost for good. The methods for
- * commands are called once a second, and return whether the command has had its effect.
+ * A simulated operator that follows CLUSTER.md: it repeats a command until the status shows its effect, removes nodes
+ * that do not return, and uses {@code recover} only if a majority is permanently lost. The command methods are called
+ * once per second and return whether the command has taken effect.
  */
 final class SimulatedOperator {
 
@@ -32,7 +32,7 @@ final class SimulatedOperator {
     private static final int RESTART_MILLIS = 1_000;
 
     /** Nodes that do not answer hold {@code recover} up twice. */
-    private static final int RECOVER_MILLIS = 2 * SimulatedNode.PATIENCE_MILLIS + 1_000;
+    private static final int RECOVER_MILLIS = 2 * SimulatedNode.REQUEST_TIMEOUT_MILLIS + 1_000;
 
     /** So long shards may take to follow when {@code recover} has succeeded. */
     private static final int RECOVERED_MILLIS = 60_000;
@@ -169,8 +169,8 @@ final class SimulatedOperator {
 
     /** Restarts all nodes with the new release. */
     boolean upgrade() {
-        restartNext(node -> node.forms < Forms.LATEST);
-        return status().records.forms() == Forms.LATEST;
+        restartNext(node -> node.forms < FeatureVersions.LATEST);
+        return status().records.forms() == FeatureVersions.LATEST;
     }
 
     /** Restarts each node once. */
@@ -213,7 +213,7 @@ final class SimulatedOperator {
         if (node.leadsAny()) {
             clients.expectOutage();
         }
-        node.forms = Forms.LATEST;
+        node.forms = FeatureVersions.LATEST;
         restarted.add(node);
         simulation.after(RESTART_MILLIS, () -> {
             node.start();

@@ -3,9 +3,9 @@ package io.stave.server.cluster.control;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import io.stave.server.cluster.group.Comparison.Result;
-import io.stave.server.cluster.members.Members;
-import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
+import io.stave.server.cluster.members.NodeReport;
+import io.stave.server.cluster.members.PeerMonitor;
 import io.stave.server.cluster.members.StateProtocol.Introduction;
 import io.stave.server.cluster.node.Epochs;
 import io.stave.server.cluster.route.ShardState;
@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What {@link Members} does on a simulated node: asks the others how they are, and says how this node is. */
+/** The simulated counterpart of {@link PeerMonitor}: polls the status of peers and reports this node's own. */
 final class SimulatedPeers {
 
     /** A member counts as lost when it has not answered for so long. */
@@ -32,7 +32,7 @@ final class SimulatedPeers {
         private long heard;
         private boolean hasAnswered;
         private boolean isAsked;
-        private @Nullable Report said;
+        private @Nullable NodeReport said;
     }
 
     private final SimulatedNode node;
@@ -88,8 +88,8 @@ final class SimulatedPeers {
         return replicas;
     }
 
-    Map<PeerId, Report> reports() {
-        Map<PeerId, Report> reports = new LinkedHashMap<>();
+    Map<PeerId, NodeReport> reports() {
+        Map<PeerId, NodeReport> reports = new LinkedHashMap<>();
         reports.put(node.name, ownReport());
         peers.forEach((peer, known) -> {
             if (known.said != null) {
@@ -138,7 +138,7 @@ final class SimulatedPeers {
         return states;
     }
 
-    Report ownReport() {
+    NodeReport ownReport() {
         MemberState own = new MemberState(
                 node.endpoint.toString(),
                 true,
@@ -165,7 +165,7 @@ final class SimulatedPeers {
                 true,
                 "",
                 MemberState.Participation.ACTIVE);
-        return new Report(
+        return new NodeReport(
                 new Introduction(node.name.toString(), List.of(), false, Epochs.NONE.info()),
                 own,
                 0,

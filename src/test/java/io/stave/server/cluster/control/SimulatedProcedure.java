@@ -2,13 +2,13 @@ package io.stave.server.cluster.control;
 
 import static io.stave.server.cluster.group.GroupContext.HOME;
 
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * What is done to a cluster, as far as the simulation plays it with the real planners and steps. With several shards,
- * replicas move and their lead is handed over in each procedure in which nodes come or go.
+ * The operator procedures that the simulation runs with the real planners and steps. With several shards, every
+ * procedure that adds or removes nodes also moves replicas and transfers leadership.
  */
 enum SimulatedProcedure {
     /** Two nodes join the first one at once. */
@@ -142,7 +142,7 @@ enum SimulatedProcedure {
         for (int i = 0; i < near + far; i++) {
             SimulatedNode node = operator.newNode();
             node.region = far == 0 ? "" : i < near ? NEAR : FAR;
-            node.forms = this == UPGRADE ? Forms.FIRST : Forms.LATEST;
+            node.forms = this == UPGRADE ? FeatureVersions.FIRST : FeatureVersions.LATEST;
         }
         return operator.nodes();
     }

@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** What {@link Recovery} does on a simulated node. */
+/** The simulated counterpart of {@link QuorumRecovery}. */
 final class SimulatedRecovery {
 
     /** The action by which the nodes that are left go on to another epoch. */
@@ -61,8 +61,8 @@ final class SimulatedRecovery {
     private boolean hasLostShard() {
         ShardView view = node.controller.view();
         return node.home.applied.records.map().shards().stream().anyMatch(part -> {
-            List<ShardState> left = view.left(part.number());
-            return !left.isEmpty() && view.isLost(part, left.get(0), Set.of());
+            List<ShardState> left = view.survivors(part.number());
+            return !left.isEmpty() && view.hasLostQuorum(part, left.get(0), Set.of());
         });
     }
 
@@ -103,8 +103,8 @@ final class SimulatedRecovery {
                     List<PeerId> others = members.stream()
                             .filter(one -> !one.equals(furthest))
                             .toList();
-                    Step step = new ShardStep.GoOn(GroupContext.HOME, furthest, others);
-                    return step.take(new WatchedCluster(node, step)).thenApply(done -> true);
+                    Step step = new ShardStep.ForceSingleVoter(GroupContext.HOME, furthest, others);
+                    return step.execute(new WatchedCluster(node, step)).thenApply(done -> true);
                 });
     }
 

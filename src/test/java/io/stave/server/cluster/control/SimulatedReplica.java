@@ -11,9 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica in a simulated Raft group. What the engine promises holds here too: a majority for each entry, votes for
- * those alone who have as much, one change of the members at a time, by whose new majority it is decided, and data
- * before a vote. Messages between replicas need no time.
+ * A replica in a simulated Raft group. It keeps JRaft's guarantees: each entry needs a majority, only up-to-date
+ * candidates get votes, membership changes happen one at a time and are committed by the new majority, and a replica
+ * catches up before it votes. Messages between replicas are delivered instantly.
  */
 final class SimulatedReplica {
 
@@ -286,7 +286,7 @@ final class SimulatedReplica {
         SimulatedReplica other = change.adding == null ? null : node.reach(change.adding, group);
         if (change.adding == null || other != null && other.term <= term && other.take(this)) {
             node.simulation.checks.changes(this, change.next);
-            if (ChangesToTwo.isOne(members().voters(), change.next.voters())) {
+            if (TwoVoterChanges.isOne(members().voters(), change.next.voters())) {
                 // The one change in the middle of which a single fault stops the group.
                 Moment moment = new Moment(node, "appends the change of group " + group + " to two voters", true);
                 node.after(0, () -> node.simulation.interrupter.accept(moment));
@@ -377,7 +377,7 @@ final class SimulatedReplica {
 
     CompletableFuture<Void> remove(PeerId peer) {
         Members left = members().without(peer);
-        if (ChangesToTwo.isOne(members().voters(), left.voters())
+        if (TwoVoterChanges.isOne(members().voters(), left.voters())
                 && left.voters().stream().anyMatch(voter -> node.reach(voter, group) == null)) {
             return node.failed("one of the two that would be left does not answer");
         }
@@ -394,7 +394,7 @@ final class SimulatedReplica {
         if (wanted.equals(members())) {
             return CompletableFuture.completedFuture(null);
         }
-        if (ChangesToTwo.isOne(members().voters(), wanted.voters())) {
+        if (TwoVoterChanges.isOne(members().voters(), wanted.voters())) {
             node.simulation.changesToTwo.begun(this, wanted.voters());
         }
         change = new Change(wanted, adding, new CompletableFuture<>(), now());

@@ -1,10 +1,10 @@
 package io.stave.server.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
-import io.stave.server.cluster.ReplicatedStore;
+import io.stave.server.cluster.ClusterService;
 import io.stave.server.cluster.control.Simulation.Moment;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.members.Report;
+import io.stave.server.cluster.members.NodeReport;
 import io.stave.server.cluster.route.LeaderService;
 import java.util.Comparator;
 import java.util.List;
@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link ReplicatedStore#close} does on a simulated node: hands over the lead of home, then that of one shard
- * after the other, and ends. The controller runs until then. A node that is killed or paused gets no further.
+ * The simulated counterpart of {@link ClusterService#close}: transfers leadership of the home group, then of each shard
+ * in turn, and exits. The controller keeps running until then. Killing or pausing the node stops the sequence.
  */
 final class SimulatedShutdown {
 
@@ -81,7 +81,7 @@ final class SimulatedShutdown {
 
     /** Home goes by what the members have said last. */
     private @Nullable PeerId furthestThatAnswers() {
-        Map<PeerId, Report> reports = node.peers.reports();
+        Map<PeerId, NodeReport> reports = node.peers.reports();
         Set<PeerId> silent = node.peers.silent();
         return node.home.members().voters().stream()
                 .filter(voter -> !voter.equals(node.name) && reports.containsKey(voter) && !silent.contains(voter))

@@ -6,7 +6,7 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.control.SimulatedEntry.Members;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.simulation.EventQueue;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
@@ -24,10 +24,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster in one thread, with a time of its own: nodes that ask each other how they are, Raft groups, a network that
- * delays, loses and repeats, and on each node the planners and steps of the real controller. A {@link Schedule} says
- * what befalls it. What looks like chance depends on the seed, the time and who is concerned, so that the rest of a run
- * stays as it was when an event is left out.
+ * A single-threaded cluster simulation in virtual time. It has nodes that poll each other, Raft groups, a network that
+ * delays, drops and duplicates messages, and the real controller's planners and steps on each node. A
+ * {@link SimulationSchedule} supplies the faults. Random choices depend on the seed, the time and the nodes involved,
+ * so removing one event leaves the rest of the run unchanged.
  */
 final class Simulation {
 
@@ -58,7 +58,7 @@ final class Simulation {
 
     final long seed;
     final SimulationChecks checks = new SimulationChecks(this);
-    final ChangesToTwo changesToTwo = new ChangesToTwo();
+    final TwoVoterChanges changesToTwo = new TwoVoterChanges();
 
     /** By their addresses. */
     final Map<Endpoint, SimulatedNode> nodes = new LinkedHashMap<>();
@@ -136,7 +136,7 @@ final class Simulation {
     }
 
     /** What a group begins with that was made of another one's data: the same on each of its members. */
-    SimulatedEntry founded(Offspring made) {
+    SimulatedEntry founded(ChildShard made) {
         return founded.computeIfAbsent(made.group() + "/" + made.index(), unused -> {
             Configuration members = new Configuration();
             boolean isKnown = members.parse(String.join(",", made.members()));
@@ -203,9 +203,9 @@ final class Simulation {
     }
 
     private static String describe(Step step) {
-        return step instanceof ShardStep.Both both
+        return step instanceof ShardStep.Sequence both
                 ? describe(both.first()) + ", then " + describe(both.then())
-                : step instanceof ShardStep.Save save
+                : step instanceof ShardStep.SaveMap save
                         ? "Save["
                                 + save.map().parts().stream()
                                         .map(part -> part.number() + ": " + part.slots() + " " + part.all()
@@ -222,9 +222,9 @@ final class Simulation {
 
     /** The kind of a step, and of those that it consists of. */
     static Stream<Class<?>> kinds(Step step) {
-        Stream<Class<?>> parts = step instanceof ShardStep.Both both
+        Stream<Class<?>> parts = step instanceof ShardStep.Sequence both
                 ? Stream.concat(kinds(both.first()), kinds(both.then()))
-                : step instanceof NodeStep.Change ? Stream.of(NodeStep.Return.class) : Stream.empty();
+                : step instanceof NodeStep.ChangeRole ? Stream.of(NodeStep.FinishRoleChange.class) : Stream.empty();
         return Stream.concat(Stream.of(step.getClass()), parts);
     }
 

@@ -7,7 +7,7 @@ import io.stave.server.cluster.control.Simulation.Violation;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardMap.Part;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.Slots;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -19,11 +19,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What must never happen in a {@link Simulation}, looked for after each event that could bring it about. */
+/** The safety invariants of a {@link Simulation}, checked after every event that could violate them. */
 final class SimulationChecks {
 
     /** What nodes know of each other may be so old when a step takes effect: who was lost later is nobody's fault. */
-    private static final int OLD_NEWS_MILLIS = 20_000;
+    private static final int MAX_STALENESS_MILLIS = 20_000;
 
     private final Simulation simulation;
 
@@ -131,7 +131,7 @@ final class SimulationChecks {
     }
 
     /** A replica was made of the data of another group. */
-    void made(SimulatedReplica replica, Offspring offspring) {
+    void made(SimulatedReplica replica, ChildShard offspring) {
         if (replica.last != null && !isOld(replica)) {
             acknowledged.putIfAbsent(offspring.group(), replica.last);
         }
@@ -354,7 +354,7 @@ final class SimulationChecks {
     private boolean canBeMade(int group) {
         int parent = parents.get(group);
         SimulatedEntry last = acknowledged.get(parent);
-        Offspring made = last.records.offspring().stream()
+        ChildShard made = last.records.offspring().stream()
                 .filter(one -> one.group() == group)
                 .findFirst()
                 .orElse(null);
@@ -391,7 +391,7 @@ final class SimulationChecks {
 
     private boolean mayAnswer(SimulatedReplica leader, PeerId voter) {
         SimulatedNode node = simulation.nodes.get(voter.getEndpoint());
-        boolean isNews = simulation.now() - Math.max(node.changed, leader.node.changed) < OLD_NEWS_MILLIS;
+        boolean isNews = simulation.now() - Math.max(node.changed, leader.node.changed) < MAX_STALENESS_MILLIS;
         return isNews || replica(voter, leader.group) != null && simulation.connects(leader.node, node);
     }
 }

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** How a cluster is to be when nothing goes wrong any more. */
+/** The state that a cluster must converge to once faults stop. */
 final class SimulationGoal {
 
     private SimulationGoal() {}
@@ -60,7 +60,7 @@ final class SimulationGoal {
             return "nobody uses the newest forms: " + leader.applied.records.forms();
         }
         ShardMap map = leader.applied.records.map();
-        return map.isDivided() ? missing(simulation, map, members, regions) : "";
+        return map.isSharded() ? missing(simulation, map, members, regions) : "";
     }
 
     private static String missing(Simulation simulation, ShardMap map, Members nodes, Regions regions) {
@@ -76,7 +76,7 @@ final class SimulationGoal {
             }
         }
         int voting = Math.min(ShardMap.REPLICAS, nodes.voters().size());
-        long others = regions.others();
+        long others = regions.secondaryCount();
         Set<PeerId> used = new HashSet<>();
         for (Part part : map.shards()) {
             SimulatedReplica leader = simulation.leader(part.number());
@@ -110,6 +110,6 @@ final class SimulationGoal {
                 .flatMap(node -> node.shards.values().stream().map(replica -> replica.name))
                 .filter(replica -> !used.contains(replica))
                 .collect(Collectors.toList());
-        return left.isEmpty() ? SimulationPlaces.missing(simulation, map, nodes) : left + " are replicas of nothing";
+        return left.isEmpty() ? PlacementGoal.missing(simulation, map, nodes) : left + " are replicas of nothing";
     }
 }

@@ -2,7 +2,7 @@ package io.stave.server.cluster.control;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.control.Simulation.Violation;
-import io.stave.server.cluster.group.Forms;
+import io.stave.server.cluster.group.FeatureVersions;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.node.NodeFile.State;
 import io.stave.server.cluster.simulation.Shrinker;
@@ -18,7 +18,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What befalls the cluster of a {@link Simulation}, and what people want of it meanwhile. */
+/** The faults and operator requests of one {@link Simulation} run. */
 record SimulationSchedule(long seed, List<Event> events) {
 
     /** After so many virtual seconds without faults all is as it was wished, and the controller has nothing to do. */
@@ -152,7 +152,7 @@ record SimulationSchedule(long seed, List<Event> events) {
             int old = random.nextInt(4) == 0 ? 1 + Math.floorMod(seed, count) : 0; // An upgrade may have begun.
             for (int i = 0; i < count; i++) {
                 SimulatedNode node = newNode(hasRegions, hasZones);
-                node.forms = i < old ? Forms.FIRST : Forms.LATEST;
+                node.forms = i < old ? FeatureVersions.FIRST : FeatureVersions.LATEST;
             }
             simulation.found(nodes);
             simulation.after(500, this::write);
@@ -290,16 +290,16 @@ record SimulationSchedule(long seed, List<Event> events) {
                 case GO_ON_WITHOUT_MOST -> loseMost();
                 case UPGRADE -> {
                     node.stop();
-                    node.forms = Forms.LATEST;
+                    node.forms = FeatureVersions.LATEST;
                     simulation.after(event.millis, () -> start(node));
                 }
                 case WRITE_MUCH -> {
-                    writes = (int) Symptom.MOST_WRITES + 100;
+                    writes = (int) ShardCondition.BUSY_WRITES_PER_SECOND + 100;
                     simulation.after(event.millis, () -> writes = 3);
                 }
                 case GROW -> {
                     int shard = 2 + event.who % 4;
-                    simulation.checks.grow(shard, ShardPlanner.MOST_BYTES + 1);
+                    simulation.checks.grow(shard, ShardPlanner.MAX_SHARD_BYTES + 1);
                     simulation.after(event.millis, () -> simulation.checks.grow(shard, 0));
                 }
             }

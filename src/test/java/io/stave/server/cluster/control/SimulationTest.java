@@ -3,7 +3,7 @@ package io.stave.server.cluster.control;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.server.cluster.control.Simulation.Violation;
 import java.util.HashSet;
 import java.util.Set;
@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The planners and steps of the controller, whatever befalls the cluster. */
+/** Tests the controller's planners and steps under random faults. */
 @Tag("proof")
 class SimulationTest {
 
@@ -20,7 +20,7 @@ class SimulationTest {
     /** One schedule alone where its seed is given. */
     private static final int RUNS = Integer.getInteger(
             "stave.simulation.runs",
-            System.getProperty("stave.simulation.seed") == null ? Proof.of(500, 1_000, 1_000_000) : 1);
+            System.getProperty("stave.simulation.seed") == null ? TestDepth.of(500, 1_000, 1_000_000) : 1);
 
     private static Simulation run(long seed) {
         SimulationSchedule schedule = SimulationSchedule.of(seed);
@@ -47,7 +47,7 @@ class SimulationTest {
 
     /** A new kind of step has to be met too: if no schedule needs it, {@link SimulationSchedule} lacks an event. */
     @Test
-    void nothingIsLostAndAllComesToRestByEachKindOfStep() {
+    void clusterConvergesWithoutDataLossUsingEveryStep() {
         Set<Class<?>> taken = new HashSet<>();
         for (long seed = SEED; seed < SEED + RUNS; seed++) {
             taken.addAll(run(seed).steps);
@@ -58,7 +58,7 @@ class SimulationTest {
     }
 
     @Test
-    void aSeedRepeatsARun() {
+    void sameSeedReproducesTheRun() {
         for (long seed = 0; seed < 5; seed++) {
             assertEquals(run(seed).trace(), run(seed).trace());
         }

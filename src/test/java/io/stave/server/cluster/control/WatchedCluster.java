@@ -13,13 +13,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster as one step sees it. Reports a {@link Moment} before the step's first action and after each one, so that
- * a step of several actions can be interrupted between them.
+ * A view of the cluster for one step. Reports a {@link Moment} before the step's first action and after each action, so
+ * that a step with several actions can be interrupted between them.
  */
-final class WatchedCluster implements Cluster {
+final class WatchedCluster implements ClusterOperations {
 
     private final SimulatedNode node;
-    private final Cluster cluster;
+    private final ClusterOperations cluster;
     private final Step step;
     private boolean hasBegun;
 
@@ -79,16 +79,16 @@ final class WatchedCluster implements Cluster {
     }
 
     @Override
-    public void handOver(PeerId next) {
+    public void transferLeadership(PeerId next) {
         var unused = act(() -> {
-            cluster.handOver(next);
+            cluster.transferLeadership(next);
             return CompletableFuture.completedFuture(true);
         });
     }
 
     @Override
-    public PeerId newName(Endpoint at) {
-        return cluster.newName(at);
+    public PeerId newPeerId(Endpoint at) {
+        return cluster.newPeerId(at);
     }
 
     @Override

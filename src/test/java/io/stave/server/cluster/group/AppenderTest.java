@@ -3,7 +3,7 @@ package io.stave.server.cluster.group;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What a node that leads gives to the engine, and what it answers when time has gone on. */
+/** Tests what a leader submits to JRaft, and how it responds when an entry is delayed. */
 class AppenderTest extends TestLeader {
 
     /** A lock for a minute. */
@@ -24,7 +24,7 @@ class AppenderTest extends TestLeader {
             new Put(KEY, new byte[1], null, Command.in(TimeUnit.MINUTES.toMillis(1)), Condition.ABSENT, false));
 
     private CompletableFuture<Attempt<Outcome>> answerAfter(long seconds) {
-        CompletableFuture<Attempt<Outcome>> answer = appender.append(TransactionForm.encode(LOCK), LOCK);
+        CompletableFuture<Attempt<Outcome>> answer = appender.append(TransactionCodec.encode(LOCK), LOCK);
         nanos += TimeUnit.SECONDS.toNanos(seconds);
         ((Proposal) log.remove().getDone()).applied(Attempt.done(new Outcome(true, -1, List.of())));
         return answer;
@@ -32,7 +32,7 @@ class AppenderTest extends TestLeader {
 
     /** The next leader may have given it to somebody else by now. */
     @Test
-    void aLateAnswerAboutALockIsGivenByWhoStillLeads() {
+    void lateLockResponseRequiresContinuedLeadership() {
         assertTrue(answerAfter(9).join().get().applied());
         leads = false;
         assertTrue(answerAfter(0).join().get().applied());
@@ -41,9 +41,9 @@ class AppenderTest extends TestLeader {
 
     /** Its sender has taken the write itself, or told his client that nothing was done. */
     @Test
-    void whatItsSenderHasGivenUpDoesNotComeIntoTheLog() {
-        byte[] entry = TransactionForm.encode(LOCK);
-        TransactionForm.expire(entry, 1);
+    void entryPastItsDeadlineIsNotAppended() {
+        byte[] entry = TransactionCodec.encode(LOCK);
+        TransactionCodec.expire(entry, 1);
         CompletableFuture<Attempt<Outcome>> answer = appender.append(entry, LOCK);
         assertEquals(0, log.size());
         assertEquals(Attempt.retry(), answer.join());

@@ -8,7 +8,7 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which of several clocks counts. */
+/** Tests how the cluster time is chosen from the nodes' clocks. */
 class ClusterClockTest {
 
     private static final PeerId SELF = new PeerId("self", 1);
@@ -22,40 +22,40 @@ class ClusterClockTest {
     private final ClusterClock clock = new ClusterClock(() -> wall, () -> nanos);
 
     @Test
-    void ofThreeTheOneInTheMiddleCounts() {
+    void medianOfThreeClocksIsUsed() {
         List<PeerId> all = List.of(SELF, ONE, TWO);
         wall = NOW + DAY;
-        clock.decide(SELF, all);
+        clock.update(SELF, all);
         assertFalse(clock.isKnown(), "one of three says nothing");
-        clock.heard(ONE, NOW, 0);
-        clock.heard(TWO, NOW + 5, 0);
-        clock.decide(SELF, all);
+        clock.recordSample(ONE, NOW, 0);
+        clock.recordSample(TWO, NOW + 5, 0);
+        clock.update(SELF, all);
         assertTrue(clock.isKnown());
         assertEquals(NOW + 5, clock.millis());
         assertEquals(DAY - 5, clock.ahead(SELF));
 
         nanos += 7_000_000; // and then the other two are down, and this clock jumps
         wall -= 10 * DAY;
-        clock.decide(SELF, all);
+        clock.update(SELF, all);
         assertEquals(NOW + 7, clock.millis());
     }
 
     @Test
-    void ofTwoTheOneThatIsBehindCounts() {
+    void earlierOfTwoClocksIsUsed() {
         List<PeerId> all = List.of(SELF, ONE);
-        clock.heard(ONE, NOW + DAY, 0);
-        clock.decide(SELF, all);
+        clock.recordSample(ONE, NOW + DAY, 0);
+        clock.update(SELF, all);
         assertEquals(NOW, clock.millis());
-        clock.heard(ONE, NOW - DAY, 0);
-        clock.decide(SELF, all);
+        clock.recordSample(ONE, NOW - DAY, 0);
+        clock.update(SELF, all);
         assertEquals(NOW - DAY, clock.millis());
     }
 
     @Test
-    void clocksThatAgreeAreUsedAsTheyAre() {
-        clock.heard(ONE, NOW - 100, 200);
-        clock.heard(TWO, NOW - 50, 0);
-        clock.decide(SELF, List.of(SELF, ONE, TWO));
+    void agreeingClocksAreUsedUnchanged() {
+        clock.recordSample(ONE, NOW - 100, 200);
+        clock.recordSample(TWO, NOW - 50, 0);
+        clock.update(SELF, List.of(SELF, ONE, TWO));
         assertEquals(NOW, clock.millis());
     }
 }

@@ -29,11 +29,11 @@ import com.alipay.sofa.jraft.rpc.RpcRequests.AppendEntriesRequest;
 import com.alipay.sofa.jraft.storage.LogManager;
 import com.alipay.sofa.jraft.storage.impl.LogManagerImpl;
 import com.alipay.sofa.jraft.util.ThreadId;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.ShardClient;
-import io.stave.server.cluster.wire.Authority;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.wire.CertificateAuthority;
+import io.stave.server.cluster.wire.PeerNetwork;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -51,7 +51,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The engine's own classes on a log whose last entry is from before the start, and is damaged after it. */
+/** Runs real JRaft classes on a log whose last entry was written before startup and corrupted afterwards. */
 class DamagedLogTest {
 
     private static final String VALUE = "what a disk is going to change";
@@ -61,11 +61,11 @@ class DamagedLogTest {
 
     private final LogManager engine = new LogManagerImpl();
     private final List<AppendEntriesRequest> sent = new ArrayList<>();
-    private LogStore store;
+    private RaftLogStore store;
 
     @BeforeEach
     void restartAndDamage() throws IOException {
-        store = new LogStore(directory, Machine.of(directory));
+        store = new RaftLogStore(directory, NodeHost.of(directory));
         append(store.of(1));
         store.close();
         LogManagerOptions options = new LogManagerOptions();
@@ -112,7 +112,7 @@ class DamagedLogTest {
 
     /** With the lock of a follower kept, the leader could neither step down nor be stopped. */
     @Test
-    void aLeaderKeepsNoLockAndClaimsNoTerm() {
+    void replicatorLeaksNoLockAndReportsNoTerm() {
         ThreadId follower = Replicator.start(leader(), new RaftOptions());
         assertFalse(follower.isLocked(), "after a probe");
         Replicator.sendHeartbeat(follower, null);
@@ -126,19 +126,20 @@ class DamagedLogTest {
 
     /** Else two nodes with the same entry damaged would agree on it. */
     @Test
-    void nobodyElseIsGivenATermOrTheEntry() {
+    void otherReadersOfTheEntryGetAnException() {
         assertThrows(LogEntryCorruptedException.class, () -> engine.getTerm(1));
         assertThrows(LogEntryCorruptedException.class, () -> engine.getEntry(1));
     }
 
     /** A replica that knows of damage stops if the others are enough; a follower then gets the entry from these. */
     @Test
-    void theShardWhoseEntryItIsKnowsOfTheDamage(@TempDir Path root) throws Exception {
+    void corruptionIsReportedToTheOwningShard(@TempDir Path root) throws Exception {
         PeerId self = new PeerId("127.0.0.1", 1);
-        NodeContext node = NodeContext.of(root, Runnable::run, Machine.of(root), Map.of(), "");
+        NodeContext node = NodeContext.of(root, Runnable::run, NodeHost.of(root), Map.of(), "");
         NodeManager.getInstance().addAddress(self.getEndpoint());
-        try (LogStore logs = node.log();
-                Network network = new Network(Authority.create().issue("127.0.0.1"))) {
+        try (RaftLogStore logs = node.log();
+                PeerNetwork network =
+                        new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"))) {
             append(logs.of(2));
             try (LocalShard damaged = start(2, root, self, node, network);
                     LocalShard other = start(3, root, self, node, network)) {
@@ -152,13 +153,13 @@ class DamagedLogTest {
         }
     }
 
-    private static LocalShard start(int number, Path root, PeerId self, NodeContext node, Network network)
+    private static LocalShard start(int number, Path root, PeerId self, NodeContext node, PeerNetwork network)
             throws IOException {
         Path own = Files.createDirectory(root.resolve("shard" + number));
         return new LocalShard(
                 GroupContext.of(number, own, self, node, () -> {}),
                 new ShardClient(network::call, number),
-                (group, log, listener, takesPart) -> Member.start(group, network, log, listener, takesPart),
+                (group, log, listener, takesPart) -> RaftMember.start(group, network, log, listener, takesPart),
                 () -> {},
                 () -> {});
     }

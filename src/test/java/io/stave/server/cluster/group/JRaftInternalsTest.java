@@ -24,11 +24,11 @@ import com.google.protobuf.Message;
 import io.stave.Stave;
 import io.stave.server.cluster.NetworkTest;
 import io.stave.server.cluster.TestNodes;
-import io.stave.server.cluster.machine.Machine;
-import io.stave.server.cluster.wire.Authority;
-import io.stave.server.cluster.wire.Listener;
-import io.stave.server.cluster.wire.Network;
-import io.stave.server.cluster.wire.TransferPace;
+import io.stave.server.cluster.machine.NodeHost;
+import io.stave.server.cluster.wire.CertificateAuthority;
+import io.stave.server.cluster.wire.PeerNetwork;
+import io.stave.server.cluster.wire.PeerServer;
+import io.stave.server.cluster.wire.TransferThrottle;
 import io.stave.server.service.Attempt;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -43,7 +43,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whether the Raft engine still works inside as {@link JRaftInternals} has it, on a node that is in no group. */
+/** Verifies the assumptions that {@link JRaftInternals} makes about JRaft, on a node that belongs to no group. */
 class JRaftInternalsTest {
 
     private static final PeerId SELF = new PeerId("127.0.0.1", 1);
@@ -52,7 +52,7 @@ class JRaftInternalsTest {
     Path directory;
 
     private GroupContext context;
-    private Network network;
+    private PeerNetwork network;
     private Stave log;
     private NodeImpl node;
 
@@ -62,14 +62,14 @@ class JRaftInternalsTest {
                 1,
                 directory,
                 SELF,
-                NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), ""),
+                NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), ""),
                 () -> {});
-        network = new Network(Authority.create().issue("127.0.0.1"));
+        network = new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"));
         log = Stave.open(directory.resolve("entries"));
         node = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), SELF);
         NodeManager.getInstance().addAddress(SELF.getEndpoint());
-        MemberOptions options = MemberOptions.of(context, new RaftLog(log, 1), network, List::of);
-        options.setFsm(ReplicaMachine.founding(directory));
+        RaftNodeOptions options = RaftNodeOptions.of(context, new RaftLog(log, 1), network, List::of);
+        options.setFsm(ReplicaStateMachine.forBootstrap(directory));
         assertTrue(node.init(options));
     }
 
@@ -83,8 +83,8 @@ class JRaftInternalsTest {
     }
 
     @Test
-    void anEntryThatNobodyLeadsIsNotTaken() {
-        Proposal proposal = new Proposal(new TransferPace(System::nanoTime));
+    void nonLeaderRejectsEntries() {
+        Proposal proposal = new Proposal(new TransferThrottle(System::nanoTime));
         node.apply(new Task(ByteBuffer.allocate(1), proposal));
         assertEquals(
                 Attempt.retry(),
@@ -92,17 +92,17 @@ class JRaftInternalsTest {
     }
 
     @Test
-    void itStillSaysSoOfAllEntriesThatItHasNotTaken() throws Exception {
+    void jraftRejectionMessagesAreUnchanged() throws Exception {
         try (InputStream type = NodeImpl.class.getResourceAsStream("NodeImpl.class")) {
             String constants = new String(type.readAllBytes(), ISO_8859_1);
-            for (String text : JRaftInternals.NOT_TAKEN) {
+            for (String text : JRaftInternals.NOT_APPENDED) {
                 assertTrue(constants.contains(text), text);
             }
         }
     }
 
     @Test
-    void aRequestForVotesRaisesTheTerm() {
+    void voteRequestRaisesTheTerm() {
         RequestVoteResponse answer = (RequestVoteResponse) JRaftInternals.raiseTerm(node, context, 1L << 32);
         assertEquals(1L << 32, answer.getTerm());
         assertEquals(State.STATE_FOLLOWER, node.getNodeState());
@@ -120,8 +120,8 @@ class JRaftInternalsTest {
                 .setPreVote(true)
                 .build();
         Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
-        Listener listener = new Listener(network, at);
-        listener.serveEngine();
+        PeerServer listener = new PeerServer(network, at);
+        listener.serveRaft();
         network.introduced(PeerId.parsePeer(request.getServerId()).getEndpoint());
         assertTrue(listener.init(null));
         try {
@@ -143,16 +143,16 @@ class JRaftInternalsTest {
     }
 
     @Test
-    void aVoterJudgesAnUnknownCandidateByItsLog() throws Exception {
+    void voterChecksAnUnknownCandidateByItsLog() throws Exception {
         assertFalse(grantsPreVote(node, 10), "a node that is in no group has no vote");
         node.shutdown();
         node.join();
         log.close();
         log = context.node().log().open();
-        Stave.open(ReplicaMachine.data(directory)).close();
-        Member.found(context, new Configuration(List.of(SELF, new PeerId("127.0.0.1", 2))), 5);
+        Stave.open(ReplicaStateMachine.data(directory)).close();
+        RaftMember.bootstrap(context, new Configuration(List.of(SELF, new PeerId("127.0.0.1", 2))), 5);
         node = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), SELF);
-        MemberOptions options = MemberOptions.of(context, new RaftLog(log, 1), network, List::of);
+        RaftNodeOptions options = RaftNodeOptions.of(context, new RaftLog(log, 1), network, List::of);
         options.setFsm(new StateMachineAdapter() {
             @Override
             public void onApply(Iterator entries) {
@@ -170,13 +170,13 @@ class JRaftInternalsTest {
     }
 
     @Test
-    void foundingAGroupLeavesNoThread() throws Exception {
+    void bootstrapLeaksNoThread() throws Exception {
         Set<Thread> before = Thread.getAllStackTraces().keySet();
         BootstrapOptions options = new BootstrapOptions();
         options.setGroupId("founded");
         options.setGroupConf(new Configuration(List.of(SELF)));
-        options.setFsm(ReplicaMachine.founding(directory));
-        options.setServiceFactory(MemberOptions.storage(new RaftLog(log, 2)));
+        options.setFsm(ReplicaStateMachine.forBootstrap(directory));
+        options.setServiceFactory(RaftNodeOptions.storage(new RaftLog(log, 2)));
         options.setLogUri("log");
         options.setRaftMetaUri(directory.resolve("other-votes").toString());
         assertTrue(JRaftInternals.bootstrap(options));
@@ -189,10 +189,11 @@ class JRaftInternalsTest {
     }
 
     @Test
-    void theTimeForElectionsChangesWhileItRuns() {
+    void electionTimeoutCanChangeAtRuntime() {
         JRaftInternals.setElectionMillis(node, 4_321, 10);
         assertEquals(4_321, node.getOptions().getElectionTimeoutMs());
-        assertFalse(JRaftInternals.transferLead(node, PeerId.ANY_PEER, 100).isOk());
+        assertFalse(
+                JRaftInternals.transferLeadership(node, PeerId.ANY_PEER, 100).isOk());
         assertEquals(4_321, node.getOptions().getElectionTimeoutMs());
     }
 }

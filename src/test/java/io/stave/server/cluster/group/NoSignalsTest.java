@@ -7,11 +7,11 @@ import com.alipay.sofa.jraft.util.JRaftSignalHandler;
 import java.util.ServiceConfigurationError;
 import org.junit.jupiter.api.Test;
 
-/** If the engine gets its handlers, the flight recorder sees no thread at work. */
+/** Tests that JRaft installs no signal handlers, which would keep the flight recorder from sampling threads. */
 class NoSignalsTest {
 
     @Test
-    void theEngineGetsNoSignals() {
+    void jraftSignalHandlersAreDisabled() {
         JRaftServiceLoader<JRaftSignalHandler> handlers = JRaftServiceLoader.load(JRaftSignalHandler.class);
         assertThrows(ServiceConfigurationError.class, handlers::sort);
     }

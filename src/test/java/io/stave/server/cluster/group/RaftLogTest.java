@@ -15,10 +15,10 @@ import com.alipay.sofa.jraft.entity.codec.v2.LogEntryV2CodecFactory;
 import com.alipay.sofa.jraft.option.LogStorageOptions;
 import io.stave.Durability;
 import io.stave.Options;
-import io.stave.Proof;
 import io.stave.Stave;
+import io.stave.TestDepth;
 import io.stave.engine.io.WatchedFileSystem;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.machine.NodeHost;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the engine relies on, beside another group's log in the same store. */
+/** Tests the log storage contract that JRaft relies on, with another group's log in the same store. */
 class RaftLogTest {
 
     private static final int GROUP = 1;
@@ -77,8 +77,8 @@ class RaftLogTest {
 
     @Test
     @Tag("proof")
-    void agreesWithAModelThroughCutsAndReopenings() {
-        int steps = Proof.of(1_000, 4_000, 20_000);
+    void matchesAModelAcrossTruncationsAndReopens() {
+        int steps = TestDepth.of(1_000, 4_000, 20_000);
         Random random = new Random(11);
         TreeMap<Long, LogEntry> model = new TreeMap<>();
         long first = 1;
@@ -142,7 +142,7 @@ class RaftLogTest {
     }
 
     @Test
-    void aJumpToASnapshotFarAheadDeletesOnlyWhatThereIs() {
+    void jumpToADistantSnapshotDeletesOnlyExistingEntries() {
         try (Stave store = open()) {
             RaftLog log = log(store, GROUP);
             assertTrue(log.appendEntry(entry(1, 1, new Random(1))));
@@ -155,7 +155,7 @@ class RaftLogTest {
     }
 
     @Test
-    void anAppendThatFailsIsNoSuccess() {
+    void failedAppendIsReportedAsFailed() {
         Stave store = open();
         RaftLog log = log(store, GROUP);
         assertEquals(0, log.appendEntries(List.of(entry(5, 1, new Random(1)))), "a gap");
@@ -165,9 +165,9 @@ class RaftLogTest {
 
     /** Or a power cut would take from a majority what it has confirmed. */
     @Test
-    void entriesAreForcedBeforeTheEngineHearsThatTheyAreThere() {
+    void entriesAreSyncedBeforeAppendReturns() {
         WatchedFileSystem files = new WatchedFileSystem();
-        try (LogStore logs = new LogStore(files.watched(directory), Machine.of(directory))) {
+        try (RaftLogStore logs = new RaftLogStore(files.watched(directory), NodeHost.of(directory))) {
             RaftLog log = log(logs.open(), GROUP);
             for (int index = 1; index <= 3; index++) {
                 List<String> unused = files.events();
@@ -180,18 +180,18 @@ class RaftLogTest {
 
     /** Who wants that was elected by nodes that have forgotten it. */
     @Test
-    void noLeaderReplacesWhatThisNodeHasApplied() {
+    void appliedEntriesCannotBeOverwritten() {
         try (Stave store = open()) {
             RaftLog log = log(store, GROUP);
             for (int index = 1; index <= 5; index++) {
                 assertTrue(log.appendEntry(entry(index, 1, new Random(1))));
             }
-            log.keep(() -> 3);
+            log.protectApplied(() -> 3);
             assertTrue(log.truncateSuffix(4));
             assertTrue(log.truncateSuffix(3));
             assertFalse(log.truncateSuffix(2));
             assertEquals(3, log.getLastLogIndex());
-            assertTrue(log.isContradicted());
+            assertTrue(log.hasDiverged());
         }
     }
 }

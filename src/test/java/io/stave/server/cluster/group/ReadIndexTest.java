@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-/** Who asks when a node is up to date. */
+/** Tests the batching of read index requests. */
 class ReadIndexTest {
 
     private final Queue<ReadIndexClosure> questions = new ArrayDeque<>();
@@ -39,7 +39,7 @@ class ReadIndexTest {
     }
 
     @Test
-    void oneQuestionDoesForAllWhoCameBeforeItAndTheyReadInTheirOrder() {
+    void waitingReadsShareOneRequestAndCompleteInOrder() {
         read(1);
         read(2);
         read(3);
@@ -61,7 +61,7 @@ class ReadIndexTest {
 
     /** Or all reads behind it would wait for ever. */
     @Test
-    void aQuestionForWhichThereIsNoMemoryDoesNotHoldUpTheNext() {
+    void outOfMemoryDoesNotBlockTheNextRequest() {
         isShortOfMemory = true;
         assertTrue(index.reached().isCompletedExceptionally());
         isShortOfMemory = false;

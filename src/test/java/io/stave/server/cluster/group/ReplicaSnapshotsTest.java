@@ -27,7 +27,7 @@ import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.engine.io.PowerCut;
 import io.stave.server.cluster.wire.FileTransfer;
-import io.stave.server.cluster.wire.FileTransfer.Wanted;
+import io.stave.server.cluster.wire.FileTransfer.RemoteFile;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -83,7 +83,7 @@ class ReplicaSnapshotsTest {
     private void take(ReplicaSnapshots snapshots, long index) throws IOException {
         SnapshotWriter writer = snapshots.create();
         ReplicaFiles.link(root.resolve("store"), Path.of(writer.getPath(), "data"));
-        ReplicaSnapshots.describe(writer, "data");
+        ReplicaSnapshots.addFilesWithDigests(writer, "data");
         assertTrue(writer.saveMeta(SnapshotMeta.newBuilder()
                 .setLastIncludedIndex(index)
                 .setLastIncludedTerm(1)
@@ -160,7 +160,7 @@ class ReplicaSnapshotsTest {
     }
 
     @Test
-    void aTransferGoesOnAfterRestartsAndWithANewerSnapshot() throws Exception {
+    void transferResumesAcrossRestartsAndNewerSnapshots() throws Exception {
         for (int i = 0; i < 4; i++) {
             more.set(LENGTH / 2);
             assertFalse(transfer());
@@ -177,7 +177,7 @@ class ReplicaSnapshotsTest {
     }
 
     @Test
-    void aNodeLearnsThatWhatItSendsInVainIsDamaged() throws Exception {
+    void repeatedTransfersMakeTheSenderDetectCorruption() throws Exception {
         for (int i = 0; i < ReplicaSnapshots.SUSPECT_OPENINGS; i++) {
             there.open().close();
         }
@@ -191,7 +191,7 @@ class ReplicaSnapshotsTest {
     }
 
     @Test
-    void filesOfTheOwnSnapshotAreNotSent() throws Exception {
+    void filesInTheLocalSnapshotAreNotTransferred() throws Exception {
         take(here, 5);
         Files.write(root.resolve("store/3.seg"), new byte[LENGTH]);
         take(there, 20);
@@ -200,7 +200,7 @@ class ReplicaSnapshotsTest {
     }
 
     @Test
-    void whatHasComeIsDeletedWhenThisNodeHasASnapshotAsNew() throws Exception {
+    void partialTransferIsDeletedOnceALocalSnapshotIsAsNew() throws Exception {
         more.set(LENGTH);
         assertFalse(transfer());
         take(here, 5);
@@ -214,13 +214,13 @@ class ReplicaSnapshotsTest {
 
     /** Whoever sends it says what the files are called. */
     @Test
-    void aSnapshotPutsNoFileOutsideOfItsDirectory() throws Exception {
+    void snapshotCannotWriteOutsideItsDirectory() throws Exception {
         File outside = File.newBuilder()
                 .setName("../outside")
                 .setMeta(LocalFileMeta.getDefaultInstance())
                 .build();
-        FileTransfer arrived = new FileTransfer(here.arriving(20), (request, answer) -> {}, bytes -> bytes);
-        Files.write(arrived.path(Wanted.of(outside)), new byte[1]);
+        FileTransfer arrived = new FileTransfer(here.partialDirectory(20), (request, answer) -> {}, bytes -> bytes);
+        Files.write(arrived.path(RemoteFile.of(outside)), new byte[1]);
         LocalSnapshotPbMeta table = LocalSnapshotPbMeta.newBuilder()
                 .setMeta(SnapshotMeta.newBuilder().setLastIncludedIndex(20).setLastIncludedTerm(1))
                 .addFiles(outside)

@@ -5,10 +5,10 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.closure.ReadIndexClosure;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.entity.Task;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.replica.Replica;
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -19,10 +19,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The {@link Appender} of a node that leads, with an engine and a monotonic clock that the test drives. */
+/** A leader's {@link Appender} whose Raft node and monotonic clock are driven by the test. */
 abstract class TestLeader {
 
-    static final Key KEY = Key.of(Namespace.DEFAULT, new byte[] {1});
+    static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, new byte[] {1});
 
     /** Entries that are appended and not applied yet. */
     final Queue<Task> log = new ArrayDeque<>();
@@ -52,17 +52,17 @@ abstract class TestLeader {
 
     @BeforeEach
     void lead(@TempDir Path directory) {
-        Machine real = Machine.of(directory);
-        Machine machine = (Machine) Proxy.newProxyInstance(
-                Machine.class.getClassLoader(),
-                new Class<?>[] {Machine.class},
+        NodeHost real = NodeHost.of(directory);
+        NodeHost machine = (NodeHost) Proxy.newProxyInstance(
+                NodeHost.class.getClassLoader(),
+                new Class<?>[] {NodeHost.class},
                 (proxy, method, given) -> method.getName().equals("nanos") ? nanos : method.invoke(real, given));
         NodeContext node = NodeContext.of(directory, Runnable::run, machine, Map.of(), "");
-        node.forms().agreed(Forms.LATEST);
+        node.forms().agreed(FeatureVersions.LATEST);
         context = GroupContext.of(GroupContext.HOME, directory, new PeerId("127.0.0.1", 1), node, () -> {});
         replica = new Replica(directory.resolve("data"), unused -> new CompletableFuture<>(), Runnable::run);
         appender = new Appender(context, replica, engine, new ReadIndex(engine));
-        context.clock().lead(1);
+        context.clock().becomeLeader(1);
     }
 
     @AfterEach

@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which of two parts stays that have gone on without each other, for all that may have happened to them. */
+/** Tests which of two independently recovered parts of a cluster wins, for all combinations of their histories. */
 class EpochsTest {
 
     private static final List<String> NODES = List.of("a:1:5", "b:1:5", "c:1:5");
@@ -43,14 +43,15 @@ class EpochsTest {
     }
 
     @Test
-    void ofTwoPartsThatWereLedOneStays() {
+    void exactlyOneOfTwoPartsWithLeadersWins() {
         for (Epochs one : ALL) {
             for (Epochs other : ALL) {
-                assertFalse(one.areOver(other, false) && other.areOver(one, false), one + " and " + other);
+                assertFalse(
+                        one.isSupersededBy(other, false) && other.isSupersededBy(one, false), one + " and " + other);
                 if (isLed(one) && isLed(other)) {
                     assertEquals(
                             !one.all().equals(other.all()),
-                            one.areOver(other, false) || other.areOver(one, false),
+                            one.isSupersededBy(other, false) || other.isSupersededBy(one, false),
                             one + " and " + other);
                 }
             }
@@ -58,12 +59,14 @@ class EpochsTest {
     }
 
     @Test
-    void ofThreePartsOneStays() {
+    void oneOfThreePartsWins() {
         List<Epochs> led = ALL.stream().filter(EpochsTest::isLed).toList();
         for (Epochs one : led) {
             for (Epochs other : led) {
                 for (Epochs third : led) {
-                    assertFalse(one.areOver(other, false) && other.areOver(third, false) && third.areOver(one, false));
+                    assertFalse(one.isSupersededBy(other, false)
+                            && other.isSupersededBy(third, false)
+                            && third.isSupersededBy(one, false));
                 }
             }
         }
@@ -71,67 +74,69 @@ class EpochsTest {
 
     /** Two have gone on without the others two, and one of them without the other later. */
     @Test
-    void whatIsLostLaterChangesNothing() {
-        Epochs fewer = Epochs.NONE.with(1, NODES.subList(0, 1)).whenLed();
-        Epochs more = Epochs.NONE.with(1, NODES.subList(1, 3)).whenLed();
-        assertTrue(more.areOver(fewer, false));
-        Epochs later = fewer.with(2, NODES).whenLed();
-        assertTrue(more.areOver(later, false));
-        assertFalse(later.areOver(more, false));
+    void laterLossesDoNotChangeTheWinner() {
+        Epochs fewer = Epochs.NONE.with(1, NODES.subList(0, 1)).withLeader();
+        Epochs more = Epochs.NONE.with(1, NODES.subList(1, 3)).withLeader();
+        assertTrue(more.isSupersededBy(fewer, false));
+        Epochs later = fewer.with(2, NODES).withLeader();
+        assertTrue(more.isSupersededBy(later, false));
+        assertFalse(later.isSupersededBy(more, false));
     }
 
     /** Somebody has tried it on one node, which the other did not hear, and then on the other alone. */
     @Test
-    void whoHasOnlyTriedToGoOnDoesNotStopWhoDid() {
+    void attemptedRecoveryLosesToACompletedOne() {
         Epochs tried = Epochs.NONE.with(1, NODES.subList(2, 3));
-        Epochs went = Epochs.NONE.with(1, NODES.subList(1, 3)).whenLed();
-        assertTrue(tried.areOver(went, false));
-        assertFalse(went.areOver(tried, false));
+        Epochs went = Epochs.NONE.with(1, NODES.subList(1, 3)).withLeader();
+        assertTrue(tried.isSupersededBy(went, false));
+        assertFalse(went.isSupersededBy(tried, false));
     }
 
     @Test
-    void aMemberThatHasNotHeardOfItYetStays() {
-        Epochs went = Epochs.NONE.with(1, NODES.subList(1, 3)).whenLed();
-        assertFalse(Epochs.NONE.areOver(went, true));
-        assertTrue(Epochs.NONE.areOver(went, false));
+    void memberUnawareOfTheRecoveryIsNotFenced() {
+        Epochs went = Epochs.NONE.with(1, NODES.subList(1, 3)).withLeader();
+        assertFalse(Epochs.NONE.isSupersededBy(went, true));
+        assertTrue(Epochs.NONE.isSupersededBy(went, false));
     }
 
     @Test
-    void theyAreReadAsTheyWereWritten() {
+    void encodingRoundTrips() {
         for (Epochs epochs : ALL) {
             assertEquals(epochs, Epochs.decode(epochs.encode(), epochs.led()));
             assertEquals(
-                    epochs, Epochs.NONE.heard(EpochInfo.decode(epochs.info().encode())));
+                    epochs, Epochs.NONE.fromPeer(EpochInfo.decode(epochs.info().encode())));
         }
     }
 
     @Test
-    void theOrderInWhichTheFirstReleaseHasWrittenTheLostDoesNotMatter() {
+    void orderOfLostNodesInTheOldFormatIsIgnored() {
         Epochs own = Epochs.decode("1=c:1:5,b:1:5", 1);
-        assertFalse(own.areOver(
-                own.heard(EpochInfo.decode(Fields.of("epoch", 1, "lost", List.of("c:1:5", "b:1:5")))), true));
+        assertFalse(own.isSupersededBy(
+                own.fromPeer(EpochInfo.decode(Fields.of("epoch", 1, "lost", List.of("c:1:5", "b:1:5")))), true));
     }
 
     /** The first release has kept the second of two epochs alone. */
     @Test
-    void anUpgradedNodeFollowsTheEpochsThatItHasForgotten() {
+    void upgradedNodeAdoptsEpochsItDidNotRecord() {
         Epochs upgraded = Epochs.decode("2=b:1:5,c:1:5", 2);
-        Epochs lost = Epochs.NONE.with(1, NODES.subList(0, 1)).whenLed();
-        Epochs whole = lost.with(2, NODES.subList(1, 3)).whenLed();
-        assertFalse(upgraded.areOver(whole, true));
-        assertFalse(whole.areOver(upgraded, true));
-        assertFalse(upgraded.areOver(lost, false));
-        assertTrue(lost.areOver(upgraded, false));
+        Epochs lost = Epochs.NONE.with(1, NODES.subList(0, 1)).withLeader();
+        Epochs whole = lost.with(2, NODES.subList(1, 3)).withLeader();
+        assertFalse(upgraded.isSupersededBy(whole, true));
+        assertFalse(whole.isSupersededBy(upgraded, true));
+        assertFalse(upgraded.isSupersededBy(lost, false));
+        assertTrue(lost.isSupersededBy(upgraded, false));
     }
 
     /** It says the last one alone, and who has joined it does not know who was lost. */
     @Test
-    void nodesOfAnEarlierReleaseAreUnderstood() {
-        Epochs own = Epochs.NONE.with(1, NODES.subList(0, 1)).with(2, NODES).whenLed();
+    void epochsFromOlderReleasesAreAccepted() {
+        Epochs own = Epochs.NONE.with(1, NODES.subList(0, 1)).with(2, NODES).withLeader();
         Struct same = Fields.of("epoch", 2, "lost", NODES);
-        assertEquals(own, own.heard(EpochInfo.decode(same)));
-        assertFalse(own.areOver(own.heard(EpochInfo.decode(Fields.of("epoch", 2, "lost", List.of()))), false));
-        assertFalse(own.areOver(own.heard(EpochInfo.decode(Fields.of("epoch", 0))), false));
-        assertTrue(own.areOver(own.heard(EpochInfo.decode(Fields.of("epoch", 2, "lost", NODES.subList(0, 1)))), false));
+        assertEquals(own, own.fromPeer(EpochInfo.decode(same)));
+        assertFalse(
+                own.isSupersededBy(own.fromPeer(EpochInfo.decode(Fields.of("epoch", 2, "lost", List.of()))), false));
+        assertFalse(own.isSupersededBy(own.fromPeer(EpochInfo.decode(Fields.of("epoch", 0))), false));
+        assertTrue(own.isSupersededBy(
+                own.fromPeer(EpochInfo.decode(Fields.of("epoch", 2, "lost", NODES.subList(0, 1)))), false));
     }
 }

@@ -9,8 +9,8 @@ import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.HandOff;
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import java.io.IOException;
@@ -19,7 +19,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a node says of a write that it could not keep for sure. */
+/** Tests the response to a hand-off whose durability is uncertain. */
 class HandOffStoreTest {
 
     private static Stave failingForces(Path directory, Options options) {
@@ -35,11 +35,11 @@ class HandOffStoreTest {
     }
 
     @Test
-    void aWriteWhoseForceHasFailedMayTakeEffect(@TempDir Path directory) {
-        Key key = Key.of(Namespace.DEFAULT, new byte[1]);
+    void failedSyncReportsAnUnknownOutcome(@TempDir Path directory) {
+        NamespacedKey key = NamespacedKey.of(Namespace.DEFAULT, new byte[1]);
         HandOff write = new HandOff(new Put(key, new byte[1]), 2, 1, 1);
         try (HandOffStore store = new HandOffStore(directory, 1 << 20, HandOffStoreTest::failingForces)) {
-            ServiceException answer = assertThrows(ServiceException.class, () -> store.take("a:1:2", write));
+            ServiceException answer = assertThrows(ServiceException.class, () -> store.accept("a:1:2", write));
             assertEquals(Reason.OUTCOME_UNKNOWN, answer.reason());
         }
         try (HandOffStore store = new HandOffStore(directory)) {

@@ -11,7 +11,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.stave.server.cluster.node.NodeFile.State;
-import io.stave.server.cluster.wire.Frame;
+import io.stave.server.cluster.wire.RpcFrame;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,14 +19,17 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What nodes of this release write down and send, and every later one has to read. Give a change another form. */
+/**
+ * Pins the formats that this release stores and sends, which every later release must read. A change needs a new format
+ * version.
+ */
 class NodeFileTest {
 
     @TempDir
     private Path directory;
 
     @Test
-    void theFirstFormIsRead() throws IOException {
+    void nodeFileVersion1IsReadable() throws IOException {
         assertNull(NodeFile.read(directory), "no node");
         Files.writeString(directory.resolve("node"), """
                 form = 1
@@ -47,27 +50,27 @@ class NodeFileTest {
         assertThrows(IOException.class, () -> NodeFile.read(directory), "likewise");
     }
 
-    private static void assertForm(String hex, Frame frame, boolean routed) throws IOException {
+    private static void assertForm(String hex, RpcFrame frame, boolean routed) throws IOException {
         ByteBuf written = frame.encode(UnpooledByteBufAllocator.DEFAULT, routed);
         assertEquals(hex, ByteBufUtil.hexDump(written));
-        assertEquals(frame, Frame.decode(written.skipBytes(Frame.LENGTH_BYTES), routed));
+        assertEquals(frame, RpcFrame.decode(written.skipBytes(RpcFrame.LENGTH_BYTES), routed));
     }
 
     /** Length, answer, number, type, message: the numbers of the types never change. */
     @Test
-    void framesHaveTheirFirstForm() throws IOException {
+    void frameVersion1IsUnchanged() throws IOException {
         BytesValue transaction = BytesValue.getDefaultInstance();
-        assertForm("00000006" + "01" + "00000007" + "00", new Frame(true, 7, 0, "", transaction), false);
+        assertForm("00000006" + "01" + "00000007" + "00", new RpcFrame(true, 7, 0, "", transaction), false);
         Struct control = Struct.getDefaultInstance();
-        assertForm("00000006" + "00" + "00000007" + "0f", new Frame(false, 7, 0, "", control), false);
+        assertForm("00000006" + "00" + "00000007" + "0f", new RpcFrame(false, 7, 0, "", control), false);
     }
 
     /** Between nodes that know it: with the time, and the length of the address and the address before the message. */
     @Test
-    void framesHaveTheirSecondForm() throws IOException {
+    void frameVersion2IsUnchanged() throws IOException {
         assertForm(
                 "00000013" + "00" + "00000007" + "0f" + "0000000000000009" + "0003" + "613a31",
-                new Frame(false, 7, 9, "a:1", Struct.getDefaultInstance()),
+                new RpcFrame(false, 7, 9, "a:1", Struct.getDefaultInstance()),
                 true);
     }
 }

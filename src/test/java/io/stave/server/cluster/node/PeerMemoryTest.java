@@ -27,25 +27,25 @@ class PeerMemoryTest {
 
     @BeforeEach
     void start() throws IOException {
-        b = open("b", B, new Run(1, List.of(1L)), Map.of());
+        b = open("b", B, new StartHistory(1, List.of(1L)), Map.of());
     }
 
-    private PeerMemory open(String place, String name, Run run, Map<String, Log> itsLogs) throws IOException {
+    private PeerMemory open(String place, String name, StartHistory run, Map<String, Log> itsLogs) throws IOException {
         return new PeerMemory(Files.createDirectories(directory.resolve(place)), name, run, () -> itsLogs);
     }
 
     private PeerMemory openA(long run, Long... ids) throws IOException {
-        return open("a", A, new Run(run, List.of(ids)), logs);
+        return open("a", A, new StartHistory(run, List.of(ids)), logs);
     }
 
     /** A tells B of itself, and hears what B remembers. */
     private String meet(PeerMemory a) {
-        String unused = b.hear(A, a.tell(B));
-        return a.hear(B, b.tell(A));
+        String unused = b.receive(A, a.messageFor(B));
+        return a.receive(B, b.messageFor(A));
     }
 
     @Test
-    void nodesThatHaveForgottenNothingGoOn() throws IOException {
+    void nodeWithIntactStateIsAccepted() throws IOException {
         logs.put("1/" + A, new Log(5, 7));
         assertEquals("", meet(openA(1, 10L)));
         logs.put("1/" + A, new Log(5, 5)); // A leader may replace what is not applied.
@@ -53,14 +53,14 @@ class PeerMemoryTest {
     }
 
     @Test
-    void anOlderCopyIsFoundOut() throws IOException {
+    void rolledBackDirectoryIsDetected() throws IOException {
         assertEquals("", meet(openA(2, 20L, 10L)));
         assertTrue(meet(openA(2, 21L, 10L)).contains("older copy"));
         assertTrue(meet(openA(3, 30L, 21L, 10L)).contains("older copy"), "and again, for it changes no memory");
     }
 
     @Test
-    void aDiskThatHasDroppedWhatItHadConfirmedIsFoundOut() throws IOException {
+    void lossOfAcknowledgedEntriesIsDetected() throws IOException {
         logs.put("1/" + A, new Log(9, 9));
         assertEquals("", meet(openA(1, 10L)));
         logs.put("1/" + A, new Log(3, 8));
@@ -68,18 +68,19 @@ class PeerMemoryTest {
     }
 
     @Test
-    void aNodeThatJoinsAgainUnderANewNameMayCatchUp() throws IOException {
+    void nodeRejoiningUnderANewNameMayCatchUp() throws IOException {
         logs.put("1/" + A, new Log(9, 9));
         assertEquals("", meet(openA(2, 20L, 10L)));
         String name = "127.0.0.1:7380:3";
-        PeerMemory emptied = open("emptied", name, new Run(1, List.of(30L)), Map.of("1/" + name, new Log(3, 3)));
-        assertEquals("", emptied.hear(B, b.tell(A)), "what is meant for the former node at its address");
-        assertEquals("", b.hear(name, emptied.tell(B)));
-        assertEquals("", emptied.hear(B, b.tell(name)));
+        PeerMemory emptied =
+                open("emptied", name, new StartHistory(1, List.of(30L)), Map.of("1/" + name, new Log(3, 3)));
+        assertEquals("", emptied.receive(B, b.messageFor(A)), "what is meant for the former node at its address");
+        assertEquals("", b.receive(name, emptied.messageFor(B)));
+        assertEquals("", emptied.receive(B, b.messageFor(name)));
     }
 
     @Test
-    void whatANodeRemembersIsThereAfterItsRestart() throws IOException {
+    void peerStateSurvivesARestart() throws IOException {
         assertEquals("", meet(openA(2, 20L, 10L)));
         start();
         assertTrue(meet(openA(2, 21L, 10L)).contains("older copy"));

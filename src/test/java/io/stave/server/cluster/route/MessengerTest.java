@@ -8,14 +8,14 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.BytesValue;
 import com.google.protobuf.Message;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.wire.Link.Callback;
+import io.stave.server.cluster.wire.PeerLink.Callback;
 import io.stave.server.service.Namespace;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Messages between nodes keep their order, and wait for no node. */
+/** Tests that pub/sub messages between nodes stay in order and never block on a peer. */
 class MessengerTest {
 
     private static final Endpoint NODE = new Endpoint("127.0.0.1", 1);
@@ -31,14 +31,14 @@ class MessengerTest {
                     GroupContext.HOME),
             () -> List.of(NODE));
 
-    private static io.stave.server.service.Message message(String text) {
-        return new io.stave.server.service.Message(
+    private static io.stave.server.service.PubSubMessage message(String text) {
+        return new io.stave.server.service.PubSubMessage(
                 Namespace.of("orders"), true, false, "channel".getBytes(UTF_8), text.getBytes(UTF_8));
     }
 
     private String sent(int index) {
         List<String> texts = new ArrayList<>();
-        messenger.hear(message -> texts.add(new String(message.text(), UTF_8)));
+        messenger.setListener(message -> texts.add(new String(message.text(), UTF_8)));
         var request = ((BytesValue) requests.get(index)).getValue();
         assertEquals(ShardClient.MESSAGES, request.byteAt(ShardClient.HEADER_BYTES - 1));
         var unused = messenger.receive(request.substring(ShardClient.HEADER_BYTES));
@@ -46,7 +46,7 @@ class MessengerTest {
     }
 
     @Test
-    void messagesGoTogetherWhileOthersAreUnderWay() {
+    void messagesAreBatchedWhileARequestIsInFlight() {
         messenger.send(message("1"));
         messenger.send(message("2"));
         messenger.send(message("3"));
@@ -61,9 +61,9 @@ class MessengerTest {
     }
 
     @Test
-    void allOfAMessageArrives() {
-        var sent =
-                new io.stave.server.service.Message(Namespace.DEFAULT, false, true, new byte[] {0, -1}, new byte[] {7});
+    void messageEncodingRoundTrips() {
+        var sent = new io.stave.server.service.PubSubMessage(
+                Namespace.DEFAULT, false, true, new byte[] {0, -1}, new byte[] {7});
         var arrived = Messenger.decode(Messenger.encode(List.of(message("x"), sent)));
         assertEquals("orders", arrived.get(0).namespace().name());
         assertTrue(arrived.get(0).onlyThere() && !arrived.get(0).sharded());
@@ -73,7 +73,7 @@ class MessengerTest {
     }
 
     @Test
-    void aNodeThatDoesNotAnswerCostsLittleMemory() {
+    void queueForAnUnresponsivePeerIsBounded() {
         String text = "x".repeat(1 << 20);
         for (int i = 0; i < 100; i++) {
             messenger.send(message(text));

@@ -13,14 +13,14 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
 import io.stave.server.cluster.NetworkTest;
 import io.stave.server.cluster.group.NodeContext;
-import io.stave.server.cluster.machine.Machine;
-import io.stave.server.cluster.wire.Authority;
-import io.stave.server.cluster.wire.Listener;
-import io.stave.server.cluster.wire.Network;
+import io.stave.server.cluster.machine.NodeHost;
+import io.stave.server.cluster.wire.CertificateAuthority;
+import io.stave.server.cluster.wire.PeerNetwork;
+import io.stave.server.cluster.wire.PeerServer;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
@@ -42,18 +42,18 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A shard with three replicas that vote. Nobody knows who leads it, unless a test has a leader. */
+/** Tests requests to a remote shard with three voters. The leader is unknown unless a test sets one. */
 class RemoteShardTest {
 
     @TempDir
     Path directory;
 
-    private Network network;
+    private PeerNetwork network;
     private @Nullable PeerId leader;
 
     @BeforeEach
     void open() throws IOException {
-        network = new Network(Authority.create().issue("127.0.0.1"));
+        network = new PeerNetwork(CertificateAuthority.create().issue("127.0.0.1"));
     }
 
     @AfterEach
@@ -62,14 +62,14 @@ class RemoteShardTest {
     }
 
     private RemoteShard shard(Supplier<List<Endpoint>> nodes) throws IOException {
-        NodeContext node = NodeContext.of(directory, Runnable::run, Machine.of(directory), Map.of(), "");
+        NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
         return new RemoteShard(new ShardClient(network::call, 2), node, () -> leader, nodes, () -> 3);
     }
 
     /** The other node would close the connection, on which everything else waits too. */
     @Test
-    void readsThatAreTooLongForAnotherNodeAreNotSent() throws IOException {
-        Command read = new Command.Get(Key.of(Namespace.DEFAULT, new byte[Key.MAX_LENGTH]));
+    void oversizedReadsAreNotForwarded() throws IOException {
+        Command read = new Command.Get(NamespacedKey.of(Namespace.DEFAULT, new byte[NamespacedKey.MAX_LENGTH]));
         Transaction reads = new Transaction(Collections.nCopies(70, read), List.of(), false, null);
         RemoteShard shard = shard(List::of);
         CompletionException failure =
@@ -81,16 +81,16 @@ class RemoteShardTest {
     }
 
     @Test
-    void replicasThatDoNotVoteMakeNoWriteSure() throws IOException {
+    void learnersDoNotCountAsConfirmations() throws IOException {
         List<Endpoint> nodes = new ArrayList<>(Collections.nCopies(4, new Endpoint("127.0.0.1", 1)));
         assertEquals(2, shard(() -> nodes).confirmed(3, 10).join());
     }
 
     /** So a node answers that has no replica any more. */
     @Test
-    void anEmptyAnswerConfirmsNothing() throws IOException {
+    void emptyResponseIsNotAConfirmation() throws IOException {
         leader = new PeerId("127.0.0.1", NetworkTest.freePort());
-        Listener listener = new Listener(network, leader.getEndpoint());
+        PeerServer listener = new PeerServer(network, leader.getEndpoint());
         listener.registerProcessor(new RpcProcessor<BytesValue>() {
             @Override
             public void handleRequest(RpcContext context, BytesValue request) {
@@ -109,7 +109,7 @@ class RemoteShardTest {
     }
 
     @Test
-    void aReadForWhichThereIsNoMemoryEnds() throws IOException {
+    void outOfMemoryFailsTheRead() throws IOException {
         AtomicInteger looks = new AtomicInteger();
         RemoteShard shard = shard(() -> {
             if (looks.incrementAndGet() > 1) {
@@ -118,20 +118,20 @@ class RemoteShardTest {
             return List.of();
         });
         assertThrows(ExecutionException.class, () -> shard.get(
-                        Key.of(Namespace.DEFAULT, new byte[1]),
+                        NamespacedKey.of(Namespace.DEFAULT, new byte[1]),
                         Consistency.ONE,
-                        Deadline.ofRequest(Machine.of(directory)))
+                        Deadline.ofRequest(NodeHost.of(directory)))
                 .get(1, TimeUnit.MINUTES));
     }
 
     /** Or the client would wait for ever. */
     @Test
-    void anAnswerForWhichThereIsNoMemoryEndsTheRequest() {
+    void outOfMemoryWhileDecodingFailsTheRequest() {
         RemoteShard.Decoder<String> greedy = in -> {
             throw new OutOfMemoryError();
         };
         CompletableFuture<String> done = Retry.until(
-                Deadline.ofRequest(Machine.of(directory)),
+                Deadline.ofRequest(NodeHost.of(directory)),
                 () -> CompletableFuture.completedFuture(ByteString.copyFrom(new byte[] {1}))
                         .thenApply(reply -> RemoteShard.decode(new Endpoint("a", 1), reply, greedy)),
                 () -> new ServiceException(Reason.UNAVAILABLE, "too late"));

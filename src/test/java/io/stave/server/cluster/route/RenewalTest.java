@@ -9,8 +9,8 @@ import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.Transaction;
@@ -26,8 +26,8 @@ class RenewalTest {
     private static final long SECOND = Command.in(1_000);
     private static final long MINUTE = Command.in(60_000);
 
-    private static Key key(int number) {
-        return Key.of(Namespace.DEFAULT, new byte[] {(byte) number});
+    private static NamespacedKey key(int number) {
+        return NamespacedKey.of(Namespace.DEFAULT, new byte[] {(byte) number});
     }
 
     private static Command put(int key, long expiry) {
@@ -48,7 +48,7 @@ class RenewalTest {
     }
 
     @Test
-    void onlyLifetimesAreRenewed() {
+    void onlyRelativeTtlsAreRenewed() {
         assertNull(Renewal.of(of(put(1, Value.NEVER), put(2, Command.KEEP_EXPIRY), put(3, 1 << 30)), done(3)));
         Result refused = Result.received(Status.NOT_DONE, null, 0, 0);
         assertNull(Renewal.of(of(put(1, SECOND)), new Outcome(true, -1, List.of(refused))));
@@ -56,7 +56,7 @@ class RenewalTest {
     }
 
     @Test
-    void eachKeyGetsItsLastLifetimeIfNobodyHasChangedItSince() {
+    void unchangedKeysAreRenewedWithTheirLastTtl() {
         SetExpiry change = new SetExpiry(key(3), MINUTE, SetExpiry.When.HAS_NONE);
         Renewal renewal = Renewal.of(of(put(1, SECOND), put(2, Value.NEVER), put(1, MINUTE), change), done(4));
         assertNotNull(renewal);

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.alipay.sofa.jraft.entity.LogId;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
-import io.stave.server.cluster.group.Comparison.Result;
 import io.stave.server.cluster.group.GroupEpoch;
+import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
 import io.stave.server.cluster.route.ShardMap.Part;
 import io.stave.server.service.ShardInfo;
 import io.stave.server.service.Slots;
@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Where a shard is, by what its nodes say, while the map still has it where it was. */
+/** Tests locating a shard from its nodes' reports while the shard map is stale. */
 class ShardViewTest {
 
     private static final PeerId A = new PeerId("10.0.0.1", 7380, 1);
@@ -57,7 +57,7 @@ class ShardViewTest {
     }
 
     @Test
-    void aReplicaThatHasMovedIsShownWhereItIs() {
+    void movedReplicaIsShownAtItsNewNode() {
         says(A, false, A, B, D);
         says(B, false, A, B, D);
         says(D, true, A, B, D);
@@ -66,7 +66,7 @@ class ShardViewTest {
 
     /** Or somebody would stop another node, and most replicas would be gone. */
     @Test
-    void aNodeThatHasLostItsDiskDoesNotCount() {
+    void nodeThatLostItsDiskIsNotCounted() {
         says(A, true, A, B, C);
         says(B, false, A, B, C);
         said.put(C.getEndpoint(), List.of());
@@ -75,7 +75,7 @@ class ShardViewTest {
     }
 
     @Test
-    void aShardWhoseLeaderIsLostIsLedByNobody() {
+    void shardWithALostLeaderIsLeaderless() {
         says(A, false, A, B, C);
         assertFalse(shard().isLed());
         assertEquals(3, shard().voters(), "who does not answer is a member still");
@@ -84,12 +84,12 @@ class ShardViewTest {
     private boolean isLost(PeerId... nodes) {
         ShardView view = new ShardView(List.of(), List.of(), said);
         Set<Endpoint> others = Stream.of(nodes).map(PeerId::getEndpoint).collect(Collectors.toSet());
-        return view.isLost(MAPPED, said.get(A.getEndpoint()).get(0), others);
+        return view.hasLostQuorum(MAPPED, said.get(A.getEndpoint()).get(0), others);
     }
 
     /** Else one replica would go on alone, and what the others have acknowledged be gone. */
     @Test
-    void aShardWaitsForNodesThatMayComeBack() {
+    void shardWaitsForNodesThatMayReturn() {
         says(A, false, A, B, C);
         assertTrue(isLost(A));
         assertFalse(isLost(A, B), "it belongs to the cluster, and is only down");
@@ -102,7 +102,7 @@ class ShardViewTest {
     }
 
     @Test
-    void theReplicaWithTheMostGoesOn() {
+    void mostUpToDateReplicaIsChosenForRecovery() {
         said.put(A.getEndpoint(), List.of(left(A, 7, 3)));
         said.put(B.getEndpoint(), List.of(left(B, 9, 2)));
         said.put(C.getEndpoint(), List.of(left(C, 8, 3)));
@@ -134,19 +134,19 @@ class ShardViewTest {
 
     private List<PeerId> names() {
         return new ShardView(List.of(), List.of(), said)
-                .left(2).stream().map(ShardState::name).toList();
+                .survivors(2).stream().map(ShardState::name).toList();
     }
 
     @Test
-    void whoWasLedSinceTheClusterGoesOnWithoutOthersIsKnownByItsLog() {
-        assertTrue(GroupEpoch.isOf(1, new LogId(5, (1L << 32) + 1)));
-        assertTrue(GroupEpoch.isOf(1, new LogId(5, 2L << 32)));
-        assertFalse(GroupEpoch.isOf(1, new LogId(5, 77)));
+    void logTermShowsWhetherAGroupWasLedInThisEpoch() {
+        assertTrue(GroupEpoch.isInOrAfter(1, new LogId(5, (1L << 32) + 1)));
+        assertTrue(GroupEpoch.isInOrAfter(1, new LogId(5, 2L << 32)));
+        assertFalse(GroupEpoch.isInOrAfter(1, new LogId(5, 77)));
     }
 
     /** Else an older replica would go on alone while the leader's node does not answer. */
     @Test
-    void nothingIsLeftOfAShardWhileOneFollowsItsLeader() {
+    void shardIsNotRecoveredWhileAReplicaHasALeader() {
         says(A, false, A, B);
         ShardState old = new ShardState(
                 2,
@@ -166,17 +166,17 @@ class ShardViewTest {
                 0,
                 true);
         said.put(D.getEndpoint(), List.of(old));
-        assertEquals(List.of(), new ShardView(List.of(), List.of(), said).left(2));
+        assertEquals(List.of(), new ShardView(List.of(), List.of(), said).survivors(2));
         said.remove(A.getEndpoint());
-        assertEquals(List.of(old), new ShardView(List.of(), List.of(), said).left(2));
+        assertEquals(List.of(old), new ShardView(List.of(), List.of(), said).survivors(2));
     }
 
     /** Else a new shard would count on it for minutes. */
     @Test
-    void aDamagedReplicaIsNotMadeAgain() {
+    void damagedReplicaIsNotRecreated() {
         Part made = new Part(2, Slots.ALL, List.of(A, B), List.of(), 0, 0, 1);
         said.put(A.getEndpoint(), List.of());
-        assertTrue(new ShardView(List.of(A, B), List.of(), said).mayBeMade(A, made));
+        assertTrue(new ShardView(List.of(A, B), List.of(), said).canBeCreatedFromParent(A, made));
         ShardState damaged = new ShardState(
                 2,
                 A,
@@ -195,6 +195,6 @@ class ShardViewTest {
                 0,
                 true);
         said.put(A.getEndpoint(), List.of(damaged));
-        assertFalse(new ShardView(List.of(A, B), List.of(), said).mayBeMade(A, made));
+        assertFalse(new ShardView(List.of(A, B), List.of(), said).canBeCreatedFromParent(A, made));
     }
 }

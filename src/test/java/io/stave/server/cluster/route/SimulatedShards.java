@@ -2,7 +2,7 @@ package io.stave.server.cluster.route;
 
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.group.NodeContext;
-import io.stave.server.cluster.node.KnownLogs;
+import io.stave.server.cluster.node.RemoteLogPositions;
 import io.stave.server.service.ServiceException;
 import java.util.List;
 import java.util.Objects;
@@ -10,14 +10,14 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The shards as a node of a simulation knows them: by the map that its replica of the group of all nodes has. */
+/** A simulated node's view of the shards, from the map in its replica of the home group. */
 public final class SimulatedShards implements ShardSource {
 
     private final IntFunction<@Nullable LocalShard> here;
     private final IntFunction<RemoteShard> elsewhere;
 
-    private final KnownLogs logs = new KnownLogs();
-    private ShardMap map = ShardMap.WHOLE;
+    private final RemoteLogPositions logs = new RemoteLogPositions();
+    private ShardMap map = ShardMap.UNSHARDED;
 
     /**
      * Creates it.
@@ -43,13 +43,13 @@ public final class SimulatedShards implements ShardSource {
 
     /** Looks whether a shard can be reached. To be called once a second. */
     public static void watch(RemoteShard shard) {
-        shard.watch();
+        shard.tick();
     }
 
     /** The leader of a group without a replica here has said how far its log is. */
     public void heard(int number, long time, long applied) {
         NodeContext node = home().context().node();
-        logs.heard(
+        logs.update(
                 number,
                 time,
                 node.epoch().get(),
@@ -65,7 +65,7 @@ public final class SimulatedShards implements ShardSource {
     @Override
     public ShardMap refresh() {
         try {
-            map = map.newest(home().member().replica());
+            map = map.refreshed(home().member().replica());
         } catch (ServiceException e) {
             // The store is being opened again.
         }
@@ -73,7 +73,7 @@ public final class SimulatedShards implements ShardSource {
     }
 
     @Override
-    public Shard shard(int number) {
+    public ShardHandle shard(int number) {
         LocalShard local = local(number);
         return local == null ? elsewhere.apply(number) : local;
     }
@@ -91,7 +91,7 @@ public final class SimulatedShards implements ShardSource {
     @Override
     public long logTime(int number) {
         LocalShard local = local(number);
-        return local == null ? logs.time(number) : local.context().clock().ofEntry();
+        return local == null ? logs.time(number) : local.context().clock().entryTime();
     }
 
     @Override

@@ -3,14 +3,14 @@ package io.stave.server.cluster.simulation;
 import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Status;
-import io.stave.server.cluster.simulation.EngineFiles.Entry;
+import io.stave.server.cluster.simulation.RaftStorage.Entry;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Entries of the log that a replica is to apply. */
+/** A batch of committed log entries for a replica to apply. */
 final class AppliedEntries implements Iterator {
 
     private final long last;

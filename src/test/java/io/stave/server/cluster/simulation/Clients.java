@@ -11,9 +11,9 @@ import io.stave.server.service.Command.Get;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException;
@@ -39,20 +39,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Clients that use a few keys over any node, and remember what they were answered. */
+/** Simulated clients that use a few keys through any node and record the responses. */
 final class Clients {
 
     /** Somebody was told that he has a lock. */
     static final class Hold {
         final Request request;
-        final Key lock;
+        final NamespacedKey lock;
         final long from;
         final long until;
 
         /** When he began to give it back. */
         long released = Request.NEVER;
 
-        Hold(Request request, Key lock, long from, long until) {
+        Hold(Request request, NamespacedKey lock, long from, long until) {
             this.request = request;
             this.lock = lock;
             this.from = from;
@@ -61,7 +61,7 @@ final class Clients {
     }
 
     /** A list of all keys, which several shards have. */
-    record Listed(long begun, long ended, Map<Key, Value> items) {}
+    record Listed(long begun, long ended, Map<NamespacedKey, Value> items) {}
 
     /** What the keys have in braces that shards may have alone: one for each quarter of the slots. */
     private static final List<String> PARTS = IntStream.range(0, 4)
@@ -74,7 +74,7 @@ final class Clients {
 
     private static final int LISTED_TOGETHER = 7;
 
-    private static final int MOST_TRIES = 4;
+    private static final int MAX_ATTEMPTS = 4;
 
     /** After so long a node knows the others and what time it is. */
     private static final long SETTLING = TimeUnit.SECONDS.toNanos(10);
@@ -88,7 +88,7 @@ final class Clients {
     /** The highest version that anybody knows of, in each part of the data. */
     private final Map<String, Long> known = new HashMap<>();
 
-    private final Map<Key, Long> versions = new HashMap<>();
+    private final Map<NamespacedKey, Long> versions = new HashMap<>();
     private int count;
 
     Clients(Cluster cluster) {
@@ -96,8 +96,8 @@ final class Clients {
         this.world = cluster.world;
     }
 
-    static Key key(String name) {
-        return Key.of(Namespace.DEFAULT, name.getBytes(US_ASCII));
+    static NamespacedKey key(String name) {
+        return NamespacedKey.of(Namespace.DEFAULT, name.getBytes(US_ASCII));
     }
 
     /** Has one of them do something. */
@@ -105,13 +105,13 @@ final class Clients {
         String part = PARTS.get(random.nextInt(PARTS.size()));
         int node = random.nextInt(cluster.members.size());
         byte[] name = Integer.toString(++count).getBytes(US_ASCII);
-        Key key = key(part + "key" + random.nextInt(3));
-        Key counter = key(part + "counter");
-        Key loose = key(part + "loose" + random.nextInt(2));
-        Key one = key(part + "one");
-        Key other = key(part + "other");
+        NamespacedKey key = key(part + "key" + random.nextInt(3));
+        NamespacedKey counter = key(part + "counter");
+        NamespacedKey loose = key(part + "loose" + random.nextInt(2));
+        NamespacedKey one = key(part + "one");
+        NamespacedKey other = key(part + "other");
         long lifetime = Command.in(200 + random.nextInt(2_500));
-        Key day = key(part + "day" + random.nextInt(2));
+        NamespacedKey day = key(part + "day" + random.nextInt(2));
         long then = Cluster.EPOCH_MILLIS + world.millis() + 500 + random.nextInt(10_000);
         switch (random.nextInt(32)) {
             case 0 -> once(node, part, new Put(key, name));
@@ -141,7 +141,7 @@ final class Clients {
         }
     }
 
-    private Condition condition(Key key, Random random) {
+    private Condition condition(NamespacedKey key, Random random) {
         Long version = versions.get(key);
         return switch (random.nextInt(4)) {
             case 0 -> Condition.ABSENT;
@@ -170,7 +170,7 @@ final class Clients {
         }
         return transaction.commands().size() == 1
                         && transaction.commands().get(0) instanceof Put put
-                        && !put.key().isOfService()
+                        && !put.key().isInternal()
                 ? number(put) // A plain write, which no requirement can mark.
                 : 0;
     }
@@ -193,7 +193,7 @@ final class Clients {
                 new Idempotency(Namespace.DEFAULT, Integer.toString(count).getBytes(US_ASCII), new byte[32]);
         Transaction transaction = new Transaction(commands, requirements, true, name);
         int number = count;
-        again(node, transaction, number, MOST_TRIES);
+        again(node, transaction, number, MAX_ATTEMPTS);
         if (random.nextInt(3) == 0) { // Somebody else sends it too, at the same time or long after that.
             long millis = random.nextBoolean() ? 0 : random.nextInt(8_000);
             world.after(
@@ -211,7 +211,7 @@ final class Clients {
     }
 
     /** Writes a key at once, whoever can be reached, so many times one after the other. */
-    private void loose(int node, Key key, int times) {
+    private void loose(int node, NamespacedKey key, int times) {
         Command write = new Put(key, Integer.toString(count).getBytes(US_ASCII));
         send(node, Transaction.of(write), Consistency.ONE, count, request -> {
             if (times > 1) {
@@ -226,14 +226,14 @@ final class Clients {
     }
 
     /** Reads what a node has, however old. */
-    private void readHere(int node, Key... keys) {
+    private void readHere(int node, NamespacedKey... keys) {
         Transaction reads =
                 new Transaction(Stream.of(keys).<Command>map(Get::new).toList(), List.of(), false, null);
         send(node, reads, Consistency.ONE, count, unused -> {});
     }
 
     /** Likewise, with what the node has taken itself. */
-    private void readLoose(int node, Key key) {
+    private void readLoose(int node, NamespacedKey key) {
         Process process = cluster.process(node);
         if (process != null) {
             Transaction read = Transaction.of(new Get(key));
@@ -274,7 +274,7 @@ final class Clients {
         }
     }
 
-    private void list(Process process, long begun, byte @Nullable [] after, Map<Key, Value> found) {
+    private void list(Process process, long begun, byte @Nullable [] after, Map<NamespacedKey, Value> found) {
         var unused = process.router
                 .list(Namespace.DEFAULT, new byte[] {'{'}, after, LISTED_TOGETHER, true, Consistency.QUORUM)
                 .whenComplete((page, failure) -> {
@@ -290,7 +290,7 @@ final class Clients {
                             });
                         }
                         last = item.key();
-                        found.put(Key.of(Namespace.DEFAULT, last), item.value());
+                        found.put(NamespacedKey.of(Namespace.DEFAULT, last), item.value());
                     }
                     if (page.next() == null) {
                         lists.add(new Listed(begun, world.now(), found));
@@ -326,7 +326,7 @@ final class Clients {
     }
 
     private void lock(int node, String part, Random random) {
-        Key lock = key(part + "lock");
+        NamespacedKey lock = key(part + "lock");
         int millis = 300 + random.nextInt(2_000);
         int kept = random.nextInt(2 * millis);
         Put take = new Put(lock, new byte[1], null, Command.in(millis), Condition.ABSENT, false);
@@ -376,7 +376,7 @@ final class Clients {
             Consumer<Request> then,
             Supplier<CompletableFuture<Outcome>> call) {
         Process process = Objects.requireNonNull(cluster.process(node));
-        Key key = transaction.commands().get(0).key();
+        NamespacedKey key = transaction.commands().get(0).key();
         String part = new String(key.bytes(), US_ASCII).substring(0, 3);
         Request request = new Request(
                 number,

@@ -9,14 +9,14 @@ import io.stave.engine.io.SimulatedDirectory;
 import io.stave.server.cluster.group.GroupContext;
 import io.stave.server.cluster.route.ShardMap;
 import io.stave.server.cluster.route.ShardMap.Part;
-import io.stave.server.cluster.simulation.Computer.Files;
-import io.stave.server.cluster.simulation.EngineFiles.Snapshot;
+import io.stave.server.cluster.simulation.RaftStorage.Snapshot;
+import io.stave.server.cluster.simulation.SimulatedHost.Files;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
@@ -36,7 +36,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The nodes of a cluster and the network between them. */
+/** The simulated nodes and the network between them. */
 final class Cluster {
 
     /** When the world begins. */
@@ -48,20 +48,20 @@ final class Cluster {
     private static final int KEPT_MILLIS = 15_000;
 
     /** So many groups have data at most. */
-    private static final int MOST_GROUPS = 4;
+    private static final int MAX_GROUPS = 4;
 
     /** What all nodes begin with. */
-    private static final Snapshot FOUNDED = found();
+    private static final Snapshot INITIAL_SNAPSHOT = found();
 
-    private record Way(PeerId from, PeerId to) {}
+    private record Route(PeerId from, PeerId to) {}
 
     private record Lost(PeerId place, long time) {}
 
     final World world;
     final List<PeerId> members = new ArrayList<>();
-    private final List<Computer> computers = new ArrayList<>();
+    private final List<SimulatedHost> computers = new ArrayList<>();
     /** How often each is cut. */
-    private final Map<Way, Integer> cut = new HashMap<>();
+    private final Map<Route, Integer> cut = new HashMap<>();
 
     private final List<Lost> lostDisks = new ArrayList<>();
 
@@ -78,7 +78,7 @@ final class Cluster {
     /** The nodes with replicas of each group. */
     private final Map<Integer, List<PeerId>> groups = new HashMap<>();
 
-    private ShardMap map = ShardMap.WHOLE;
+    private ShardMap map = ShardMap.UNSHARDED;
 
     /** Whether a group is being made of another one's data. */
     private boolean isDividing;
@@ -92,12 +92,12 @@ final class Cluster {
     Cluster(World world, int nodes, int wayMillis) {
         this.world = world;
         this.wayMillis = wayMillis;
-        logs.put(GroupContext.HOME, new GroupLog(FOUNDED, null));
+        logs.put(GroupContext.HOME, new GroupLog(INITIAL_SNAPSHOT, null));
         groups.put(GroupContext.HOME, members);
         for (int i = 0; i < nodes; i++) {
             members.add(new PeerId("10.0.0." + (i + 1), 7380));
-            Computer computer = new Computer(world);
-            computer.files.put(GroupContext.HOME, new Files(members, FOUNDED));
+            SimulatedHost computer = new SimulatedHost(world);
+            computer.files.put(GroupContext.HOME, new Files(members, INITIAL_SNAPSHOT));
             computers.add(computer);
         }
         for (int i = 0; i < nodes; i++) {
@@ -107,8 +107,8 @@ final class Cluster {
 
     private static Snapshot found() {
         SimulatedDirectory data = new SimulatedDirectory();
-        byte[] entry = TransactionForm.encode(new Transaction(List.of(), List.of(), false, null));
-        TransactionForm.stamp(entry, EPOCH_MILLIS);
+        byte[] entry = TransactionCodec.encode(new Transaction(List.of(), List.of(), false, null));
+        TransactionCodec.stamp(entry, EPOCH_MILLIS);
         try (Replica replica = Process.replica(data, unused -> new CompletableFuture<>())) {
             Attempt<Outcome> unused = replica.apply(1, ByteBuffer.wrap(entry));
             replica.commit();
@@ -124,7 +124,7 @@ final class Cluster {
         return logs;
     }
 
-    Computer computer(int node) {
+    SimulatedHost computer(int node) {
         return computers.get(node);
     }
 
@@ -166,7 +166,7 @@ final class Cluster {
         if (process == null) {
             return;
         }
-        Computer computer = computer(node);
+        SimulatedHost computer = computer(node);
         computer.files.forEach((group, files) -> {
             files.data.heal();
             files.data = files.data.crash(power ? CrashState.random(world.random.nextLong()) : CrashState.everything());
@@ -199,7 +199,7 @@ final class Cluster {
      */
     boolean loseDisk(int node) {
         PeerId place = members.get(node);
-        Computer computer = computer(node);
+        SimulatedHost computer = computer(node);
         Map<Integer, Files> next = new TreeMap<>();
         for (int group : computer.files.keySet()) {
             Process leader = members(group).stream()
@@ -271,7 +271,7 @@ final class Cluster {
     // ---- shards
 
     /** Somebody was told that all replicas have a write. */
-    void requireEverywhere(Key key, long version) {
+    void requireEverywhere(NamespacedKey key, long version) {
         if (isDividing) {
             return; // Two groups number what is written.
         }
@@ -300,7 +300,7 @@ final class Cluster {
 
     /** Has the upper half of the largest group move to a group of its own. */
     void divide(int node) {
-        if (isDividing || map.parts().size() == MOST_GROUPS) {
+        if (isDividing || map.parts().size() == MAX_GROUPS) {
             return;
         }
         isDividing = true;
@@ -319,11 +319,11 @@ final class Cluster {
                         .mapToObj(place -> all.get((first + place) % all.size()))
                         .toList());
         List<String> names = members(made).stream().map(PeerId::toString).toList();
-        map = map.wanting(MOST_GROUPS).dividing(parent.number(), given.from());
+        map = map.withMinShards(MAX_GROUPS).beginSplit(parent.number(), given.from());
         note(
                 node,
                 () -> change(node, parent.number(), new Command.Divide(made, given, names), () -> {
-                    map = map.divided(parent.number(), members(made), List.of());
+                    map = map.finishSplit(parent.number(), members(made), List.of());
                     note(node, () -> forget(parent.number(), made));
                 }));
     }
@@ -339,7 +339,7 @@ final class Cluster {
             if (computers.stream().filter(one -> one.files.containsKey(made)).count() < ShardMap.REPLICAS) {
                 forget(parent, made);
             } else {
-                change(0, parent, new Command.Delete(Offspring.key(made)), () -> isDividing = false);
+                change(0, parent, new Command.Delete(ChildShard.key(made)), () -> isDividing = false);
             }
         });
     }
@@ -372,12 +372,12 @@ final class Cluster {
 
     /** Has nothing arrive that one node sends another. */
     void cut(int from, int to) {
-        int unused = cut.merge(new Way(members.get(from), members.get(to)), 1, Integer::sum);
+        int unused = cut.merge(new Route(members.get(from), members.get(to)), 1, Integer::sum);
     }
 
     void connect(int from, int to) {
         Integer unused = cut.computeIfPresent(
-                new Way(members.get(from), members.get(to)), (way, times) -> times == 1 ? null : times - 1);
+                new Route(members.get(from), members.get(to)), (way, times) -> times == 1 ? null : times - 1);
     }
 
     /** Connects all nodes again, and has nothing be slow. */
@@ -406,7 +406,7 @@ final class Cluster {
 
     /** Sends what is sent again if it is lost. */
     void send(Process from, PeerId to, Consumer<Process> message) {
-        Way way = new Way(from.place, to);
+        Route way = new Route(from.place, to);
         if (cut.containsKey(way) || slowestMillis > 2 && world.chance(20)) {
             return;
         }
@@ -420,10 +420,10 @@ final class Cluster {
 
     /** Brings something over a connection, which keeps it while the network is down. */
     void bring(Process from, Process to, Runnable action) {
-        world.after(way(), () -> bring(new Way(from.place, to.place), to, action, KEPT_MILLIS / RETRY_MILLIS));
+        world.after(way(), () -> bring(new Route(from.place, to.place), to, action, KEPT_MILLIS / RETRY_MILLIS));
     }
 
-    private void bring(Way way, Process to, Runnable action, int tries) {
+    private void bring(Route way, Process to, Runnable action, int tries) {
         if (!cut.containsKey(way)) {
             to.after(0, action);
         } else if (tries > 0) {

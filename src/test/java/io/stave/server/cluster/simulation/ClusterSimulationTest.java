@@ -2,23 +2,23 @@ package io.stave.server.cluster.simulation;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.stave.Proof;
+import io.stave.TestDepth;
 import io.stave.engine.support.Silence;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A cluster keeps its promises whatever becomes of its nodes, its network and its clocks. */
+/** Tests the cluster's guarantees under simulated node, network and clock faults. */
 @Tag("proof")
 class ClusterSimulationTest {
 
     static {
-        Silence.please();
+        Silence.enable();
     }
 
     @Test
-    void promisesHoldWhateverHappens() {
+    void guaranteesHoldUnderRandomFaults() {
         long first = Long.getLong("stave.simulation.seed", 1);
-        int count = Integer.getInteger("stave.simulation.schedules", Proof.of(250, 400, 200_000));
+        int count = Integer.getInteger("stave.simulation.schedules", TestDepth.of(250, 400, 200_000));
         for (long seed = first; seed < first + count; seed++) {
             Schedule schedule = Schedule.of(seed);
             Throwable failure = Simulation.run(schedule);

@@ -1,14 +1,14 @@
 package io.stave.server.cluster.simulation;
 
-import io.stave.server.cluster.simulation.EngineFiles.Entry;
-import io.stave.server.cluster.simulation.EngineFiles.Snapshot;
+import io.stave.server.cluster.simulation.RaftStorage.Entry;
+import io.stave.server.cluster.simulation.RaftStorage.Snapshot;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What a group of replicas has agreed on, and what their data was like. */
+/** The committed log of a group, and the state of its replicas' data. */
 final class GroupLog {
 
     final Snapshot begin;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.server.replica.Replica;
-import io.stave.server.replica.codec.TransactionForm;
+import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.Command;
 import io.stave.server.service.Command.Add;
@@ -13,7 +13,7 @@ import io.stave.server.service.Command.Copy;
 import io.stave.server.service.Command.Divide;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.HandOff;
-import io.stave.server.service.Key;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
@@ -30,8 +30,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the logs of a cluster have made of its keys: a replica of its own applies each entry by itself, so that it is
- * known what each key had behind each of them.
+ * The history of each key according to the cluster's logs. A reference replica applies entries one at a time, which
+ * gives the value of each key after every entry.
  */
 final class History {
 
@@ -56,7 +56,7 @@ final class History {
     /** A log, and all states that its keys have had. */
     static final class Group {
         final GroupLog log;
-        final Map<Key, TreeMap<Long, @Nullable Value>> states = new HashMap<>();
+        final Map<NamespacedKey, TreeMap<Long, @Nullable Value>> states = new HashMap<>();
 
         /** What time it was behind each entry, from that before the first on. */
         private final List<Long> times = new ArrayList<>();
@@ -78,7 +78,7 @@ final class History {
 
         /** What a key has behind an entry; null if nothing. */
         @Nullable
-        Value value(Key key, long index) {
+        Value value(NamespacedKey key, long index) {
             TreeMap<Long, @Nullable Value> known = states.get(key);
             Map.Entry<Long, @Nullable Value> last = known == null ? null : known.floorEntry(index);
             Value value = last == null ? null : last.getValue();
@@ -98,7 +98,7 @@ final class History {
     private final Map<Integer, List<Applied>> handOffs = new HashMap<>();
 
     /** How often each counter was added to. */
-    private final Map<Key, Set<Integer>> additions = new HashMap<>();
+    private final Map<NamespacedKey, Set<Integer>> additions = new HashMap<>();
 
     History(Cluster cluster) {
         cluster.logs().values().forEach(log -> groups.add(replay(log)));
@@ -132,7 +132,7 @@ final class History {
             for (long index = log.first(); index <= log.last(); index++) {
                 byte[] entry = log.entry(index).data();
                 if (entry != null) {
-                    Transaction transaction = TransactionForm.read(entry);
+                    Transaction transaction = TransactionCodec.read(entry);
                     Attempt<Outcome> answer = replica.apply(index, ByteBuffer.wrap(entry));
                     replica.commit();
                     if (!answer.failedWith(Reason.MOVED)) {
@@ -173,7 +173,7 @@ final class History {
         }
     }
 
-    private static void note(Group group, long index, Key key, Replica replica) {
+    private static void note(Group group, long index, NamespacedKey key, Replica replica) {
         Value value = MOVED;
         if (replica.slots().has(key)) {
             Value found = replica.get(key);
@@ -182,7 +182,7 @@ final class History {
         group.states.computeIfAbsent(key, unused -> new TreeMap<>()).put(index, value);
     }
 
-    private static void check(Replica replica, Key counter, long expected) {
+    private static void check(Replica replica, NamespacedKey counter, long expected) {
         if (!replica.slots().has(counter)) {
             return; // Another group has it.
         }

@@ -16,32 +16,32 @@ import io.stave.engine.Engine;
 import io.stave.engine.io.CrashState;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.server.cluster.group.GroupContext;
-import io.stave.server.cluster.group.Leadership;
-import io.stave.server.cluster.group.Member;
+import io.stave.server.cluster.group.LeaderTracker;
 import io.stave.server.cluster.group.NodeContext;
-import io.stave.server.cluster.group.ReplicaMachine;
+import io.stave.server.cluster.group.RaftMember;
+import io.stave.server.cluster.group.ReplicaStateMachine;
 import io.stave.server.cluster.group.SimulatedMember;
-import io.stave.server.cluster.handoff.HandOffs;
-import io.stave.server.cluster.handoff.Others;
-import io.stave.server.cluster.machine.Machine;
+import io.stave.server.cluster.handoff.HandOffPeers;
+import io.stave.server.cluster.handoff.HandOffService;
+import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.route.LocalShard;
 import io.stave.server.cluster.route.RemoteShard;
 import io.stave.server.cluster.route.Router;
 import io.stave.server.cluster.route.ShardClient;
 import io.stave.server.cluster.route.ShardService;
 import io.stave.server.cluster.route.SimulatedShards;
-import io.stave.server.cluster.simulation.Computer.Files;
-import io.stave.server.cluster.simulation.EngineFiles.Entry;
-import io.stave.server.cluster.simulation.EngineFiles.Snapshot;
+import io.stave.server.cluster.simulation.RaftStorage.Entry;
+import io.stave.server.cluster.simulation.RaftStorage.Snapshot;
+import io.stave.server.cluster.simulation.SimulatedHost.Files;
 import io.stave.server.cluster.wire.Fields;
-import io.stave.server.cluster.wire.Link;
+import io.stave.server.cluster.wire.PeerLink;
 import io.stave.server.cluster.wire.SimulatedLink;
-import io.stave.server.replica.Log;
 import io.stave.server.replica.Replica;
 import io.stave.server.replica.ReplicaState;
-import io.stave.server.service.Key;
+import io.stave.server.replica.TransactionLog;
+import io.stave.server.service.ChildShard;
 import io.stave.server.service.KeyValueService.Consistency;
-import io.stave.server.service.Offspring;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
@@ -66,10 +66,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A node from one start to its end: the real code above the engine and the network, which are simulated. */
+/** One run of a node, from start to exit: production code on top of simulated Raft and a simulated network. */
 final class Process {
 
-    /** Nothing is in it: {@link SimulatedEngine} keeps the entries. */
+    /** Nothing is in it: {@link SimulatedRaft} keeps the entries. */
     private static final Stave NO_LOG = Engine.open(new SimulatedDirectory(), Options.defaults(), true);
 
     private static final Path NOWHERE = Path.of("simulated");
@@ -77,7 +77,7 @@ final class Process {
     private static final int ASKED_MILLIS = 5_000;
 
     /** What others say of themselves is believed for so long. */
-    private static final long BELIEVED = TimeUnit.SECONDS.toNanos(3);
+    private static final long REPORT_TTL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** What a node says of itself each second. */
     private record Report(PeerId name, long clock, boolean isCalm, long settled, List<Lead> leads) {}
@@ -85,19 +85,19 @@ final class Process {
     private record Lead(int group, long term, long logTime, long applied) {}
 
     /** What another node has said last, and when it was asked. */
-    private record Heard(Report report, long asked) {}
+    private record PeerReport(Report report, long asked) {}
 
     /** A replica, whose engine is started again when its disk has failed. */
     private final class Part {
         private final LocalShard shard;
-        private @Nullable SimulatedEngine engine;
+        private @Nullable SimulatedRaft engine;
         private @Nullable Replica replica;
 
         Part(int number) {
             Files files = computer.files.get(number);
             GroupContext context = GroupContext.of(number, NOWHERE, self, node, () -> divided(number));
-            Member.Starter starter = (unused, log, listener, takesPart) -> {
-                SimulatedEngine starting = new SimulatedEngine(
+            RaftMember.Starter starter = (unused, log, listener, takesPart) -> {
+                SimulatedRaft starting = new SimulatedRaft(
                         number == GroupContext.HOME ? "data" : "shard-" + number,
                         place,
                         files.members,
@@ -108,8 +108,8 @@ final class Process {
                 }
                 computer.failsToCopy = false; // No start fails here.
                 Replica opened = new Replica(options -> store(files.data, options), log, Runnable::run, Map.of());
-                ReplicaMachine applying = SimulatedMember.machine(context, opened, starting);
-                Member member = SimulatedMember.of(context, opened, applying, starting, NO_LOG);
+                ReplicaStateMachine applying = SimulatedMember.machine(context, opened, starting);
+                RaftMember member = SimulatedMember.of(context, opened, applying, starting, NO_LOG);
                 replica = opened;
                 engine = starting;
                 starting.start(applying);
@@ -130,40 +130,40 @@ final class Process {
     final long started;
 
     final Router router;
-    final HandOffs handOffs;
+    final HandOffService handOffs;
     private final Cluster cluster;
-    private final Computer computer;
+    private final SimulatedHost computer;
     private final NodeContext node;
     private final SimulatedShards shards;
     private final TreeMap<Integer, Part> parts = new TreeMap<>();
     private final Map<Integer, RemoteShard> elsewhere = new HashMap<>();
-    private final Map<Integer, Leadership> leaderships = new HashMap<>();
+    private final Map<Integer, LeaderTracker> leaderships = new HashMap<>();
 
     private final Map<Process, SimulatedLink> links = new HashMap<>();
 
     /** Those who wait for an answer of this node, and hear when it has ended. */
     private final Set<Consumer<Throwable>> askers = new LinkedHashSet<>();
 
-    private final Map<PeerId, Heard> heard = new HashMap<>();
+    private final Map<PeerId, PeerReport> heard = new HashMap<>();
 
     /** What this node is asked for by name. */
     private final Map<String, Function<Struct, CompletableFuture<Struct>>> services = new HashMap<>();
 
-    Process(Cluster cluster, Computer computer, PeerId place) {
+    Process(Cluster cluster, SimulatedHost computer, PeerId place) {
         this.cluster = cluster;
         this.computer = computer;
         this.place = place;
         this.self = cluster.name(place);
         this.started = cluster.world.now();
         computer.run(this);
-        Machine machine = computer.machine(this);
+        NodeHost machine = computer.machine(this);
         this.node = SimulatedMember.node(NOWHERE, machine);
         this.shards = new SimulatedShards(this::shard, this::remote);
         this.router = new Router(shards);
         computer.files.keySet().forEach(this::open);
         shards.refresh();
         parts.keySet().forEach(this::divided);
-        this.handOffs = new HandOffs(self, node, shards, new Neighbours(), router, () -> true);
+        this.handOffs = new HandOffService(self, node, shards, new Neighbours(), router, () -> true);
         after(cluster.world.delay(0, 1_000_000), this::look);
     }
 
@@ -183,8 +183,8 @@ final class Process {
     }
 
     /** Who leads a group that has no replica here, as the others have said. */
-    private Leadership leadership(int number) {
-        return leaderships.computeIfAbsent(number, unused -> new Leadership(self, number));
+    private LeaderTracker leadership(int number) {
+        return leaderships.computeIfAbsent(number, unused -> new LeaderTracker(self, number));
     }
 
     void after(long nanos, Runnable action) {
@@ -218,7 +218,7 @@ final class Process {
 
     /** Makes this node's replicas of groups that have got slots of one that is here. */
     private void makeOffspring(int parent) {
-        for (Offspring made : replica(parent).offspring()) {
+        for (ChildShard made : replica(parent).offspring()) {
             int number = made.group();
             if (!made.members().contains(place.toString()) || computer.files.containsKey(number)) {
                 continue;
@@ -239,7 +239,7 @@ final class Process {
         }
     }
 
-    static Replica replica(SimulatedDirectory data, Log log) {
+    static Replica replica(SimulatedDirectory data, TransactionLog log) {
         return new Replica(options -> store(data, options), log, Runnable::run, Map.of());
     }
 
@@ -248,14 +248,14 @@ final class Process {
     }
 
     /** The other nodes, which keep copies of what this one takes alone. */
-    private final class Neighbours implements Others {
+    private final class Neighbours implements HandOffPeers {
         private @Nullable Report said(PeerId node) {
-            Heard last = heard.get(node);
-            return last == null || computer.nanos() - last.asked > BELIEVED ? null : last.report;
+            PeerReport last = heard.get(node);
+            return last == null || computer.nanos() - last.asked > REPORT_TTL_NANOS ? null : last.report;
         }
 
         @Override
-        public List<Endpoint> answering() {
+        public List<Endpoint> responding() {
             return heard.keySet().stream()
                     .filter(node -> said(node) != null)
                     .map(PeerId::getEndpoint)
@@ -291,8 +291,8 @@ final class Process {
     }
 
     /** How far this node has applied the log of a key's shard; 0 if it has no replica. */
-    long applied(Key key) {
-        Part part = parts.get(router.number(key));
+    long applied(NamespacedKey key) {
+        Part part = parts.get(router.shardNumber(key));
         return part == null ? 0 : replica(part.shard.context().number()).applied();
     }
 
@@ -322,7 +322,7 @@ final class Process {
         return parts.containsKey(number);
     }
 
-    SimulatedEngine engine(int number) {
+    SimulatedRaft engine(int number) {
         return Objects.requireNonNull(parts.get(number).engine);
     }
 
@@ -336,7 +336,7 @@ final class Process {
     }
 
     /** What the engine of one replica asks for. */
-    private final class Host implements EngineHost {
+    private final class Host implements RaftHost {
         private final int group;
         private final Files files;
 
@@ -361,7 +361,7 @@ final class Process {
         }
 
         @Override
-        public void send(PeerId to, Consumer<SimulatedEngine> message) {
+        public void send(PeerId to, Consumer<SimulatedRaft> message) {
             cluster.send(Process.this, to, other -> {
                 if (other.parts.containsKey(group)) {
                     message.accept(other.engine(group));
@@ -419,8 +419,8 @@ final class Process {
 
     // ---- other nodes
 
-    /** Asks another node, as {@link io.stave.server.cluster.wire.Network#call} does. */
-    private void call(Endpoint to, Message request, long millis, Link.Callback callback) {
+    /** Asks another node, as {@link io.stave.server.cluster.wire.PeerNetwork#call} does. */
+    private void call(Endpoint to, Message request, long millis, PeerLink.Callback callback) {
         Process other = cluster.process(to);
         if (other == null) {
             after(cluster.world.delay(50, 1_000), () -> callback.accept(null, SimulatedLink.undone("refused")));
@@ -430,7 +430,7 @@ final class Process {
         long asked = computer.nanos();
         long until = link.until(request, millis, asked);
         boolean[] isOver = new boolean[1];
-        Link.Callback once = (answer, failure) -> {
+        PeerLink.Callback once = (answer, failure) -> {
             if (!isOver[0]) {
                 isOver[0] = true;
                 callback.accept(answer, failure);
@@ -491,17 +491,17 @@ final class Process {
                 });
             }
         }
-        node.clock().decide(self, members);
+        node.clock().update(self, members);
         node.handOffs()
-                .othersAreCalm(members.stream()
+                .onPeerReports(members.stream()
                         .filter(peer -> !peer.equals(self))
                         .map(heard::get)
                         .mapToLong(last -> last == null || !last.report.isCalm ? Long.MAX_VALUE : now - last.asked)
                         .max()
                         .orElse(0));
         shards.refresh();
-        List<Runnable> jobs = new ArrayList<>(List.of(handOffs::watch));
-        parts.values().forEach(part -> jobs.add(part.shard::watch));
+        List<Runnable> jobs = new ArrayList<>(List.of(handOffs::tick));
+        parts.values().forEach(part -> jobs.add(part.shard::tick));
         elsewhere.values().forEach(shard -> jobs.add(() -> SimulatedShards.watch(shard)));
         jobs.forEach(Process::attempt);
         after(SECOND, this::look);
@@ -510,7 +510,7 @@ final class Process {
     private Report report() {
         List<Lead> leads = new ArrayList<>();
         parts.forEach((number, part) -> {
-            if (part.shard.member().leads()) {
+            if (part.shard.member().isLeader()) {
                 GroupContext context = part.shard.context();
                 leads.add(new Lead(
                         number,
@@ -521,23 +521,23 @@ final class Process {
         });
         return new Report(
                 self,
-                node.clock().own(),
-                node.handOffs().isCalm(),
+                node.clock().localMillis(),
+                node.handOffs().isQuiet(),
                 node.handOffs().settled(),
                 leads);
     }
 
     private void heard(Report said, long asked) {
-        node.clock().heard(said.name, said.clock, TimeUnit.NANOSECONDS.toMillis(computer.nanos() - asked));
-        heard.put(said.name, new Heard(said, asked));
+        node.clock().recordSample(said.name, said.clock, TimeUnit.NANOSECONDS.toMillis(computer.nanos() - asked));
+        heard.put(said.name, new PeerReport(said, asked));
         for (Lead lead : said.leads) {
             Part part = parts.get(lead.group);
             if (part == null) {
-                leadership(lead.group).begins(said.name, lead.term);
+                leadership(lead.group).onLeaderElected(said.name, lead.term);
                 shards.heard(lead.group, lead.logTime, lead.applied);
             } else {
-                part.shard.context().leadership().begins(said.name, lead.term);
-                part.shard.context().heard(said.name, lead.logTime);
+                part.shard.context().leadership().onLeaderElected(said.name, lead.term);
+                part.shard.context().onLeaderTime(said.name, lead.logTime);
             }
         }
     }

@@ -7,15 +7,15 @@ import io.stave.server.service.Command;
 import io.stave.server.service.Command.Delete;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Command.SetExpiry;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.Transaction;
 import io.stave.server.service.Transaction.Outcome;
 import org.jspecify.annotations.Nullable;
 
-/** What a client has asked of a node, and was answered. Times are true ones in nanoseconds. */
+/** A client's request to a node and its response. Times are true simulation time, in nanoseconds. */
 final class Request {
 
     static final long NEVER = Long.MAX_VALUE;
@@ -71,7 +71,7 @@ final class Request {
         this.appliedBefore = appliedBefore;
     }
 
-    Key key() {
+    NamespacedKey key() {
         return transaction.commands().get(0).key();
     }
 

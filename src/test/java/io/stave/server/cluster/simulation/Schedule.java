@@ -8,9 +8,9 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * What is to happen in a cluster, and when.
+ * The timed events of one simulation run.
  *
- * @param wayMillis how far the nodes are from each other
+ * @param wayMillis the network latency between nodes
  */
 record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
 
@@ -18,13 +18,13 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
     private static final int MILLIS = 20_000;
 
     private static final int REQUESTS = 200;
-    private static final int MOST_FAULTS = 14;
+    private static final int MAX_FAULTS = 14;
     private static final int SNAPSHOTS = 20;
 
     /** So many requests are under way when something happens to a node, for that is when they go wrong. */
-    private static final int BESIDE = 5;
+    private static final int REQUESTS_PER_FAULT = 5;
 
-    private static final int BESIDE_MILLIS = 4;
+    private static final int FAULT_WINDOW_MILLIS = 4;
 
     /** What happens to a node, or to all of them. */
     enum Kind {
@@ -78,7 +78,7 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
         if (random.nextBoolean()) {
             steps.add(new Step(random.nextInt(MILLIS), Kind.DIVISION, random.nextLong()));
         }
-        for (int i = random.nextInt(MOST_FAULTS); i > 0; i--) {
+        for (int i = random.nextInt(MAX_FAULTS); i > 0; i--) {
             add(kinds.get(random.nextInt(kinds.size())), random, steps);
         }
         if (seed % 3 == 0) { // Logs are short, as under a heavy load: who is away for a moment needs a snapshot.
@@ -93,9 +93,9 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
     }
 
     private static void add(Kind kind, Random random, List<Step> steps) {
-        int millis = BESIDE_MILLIS + random.nextInt(MILLIS);
-        for (int request = 0; request < BESIDE; request++) {
-            int before = random.nextInt(BESIDE_MILLIS);
+        int millis = FAULT_WINDOW_MILLIS + random.nextInt(MILLIS);
+        for (int request = 0; request < REQUESTS_PER_FAULT; request++) {
+            int before = random.nextInt(FAULT_WINDOW_MILLIS);
             steps.add(new Step(millis - before, Kind.REQUEST, random.nextLong()));
         }
         steps.add(new Step(millis, kind, random.nextLong()));

@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a schedule, and shortens one that ends badly to what matters. */
+/** Runs a schedule, and shrinks a failing one to the events that matter. */
 final class Simulation {
 
     /** After so long without faults all replicas have all. */
@@ -80,9 +80,9 @@ final class Simulation {
             }
         }
         History history = new History(cluster);
-        new Judge(clients, history, schedule.isCalm()).check();
-        new HandOffJudge(cluster, clients, history).check();
-        new ReadJudge(cluster, clients, history, schedule.isQuick()).check();
+        new ResponseChecker(clients, history, schedule.isCalm()).check();
+        new HandOffChecker(cluster, clients, history).check();
+        new ReadChecker(cluster, clients, history, schedule.isQuick()).check();
     }
 
     /** Whether all replicas have all: there may be an entry on its way about the time. */

@@ -1,6 +1,6 @@
 package io.stave.server.cluster.simulation;
 
-/** A cluster has broken a promise. */
+/** Thrown when the cluster violates a guarantee. */
 final class Violation extends AssertionError {
 
     private static final long serialVersionUID = 1;

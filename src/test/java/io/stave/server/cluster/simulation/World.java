@@ -3,7 +3,7 @@ package io.stave.server.cluster.simulation;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
-/** Time that passes when something happens, and chance that a seed repeats. All happens on one thread. */
+/** A single-threaded discrete event loop with virtual time and seeded randomness. */
 final class World {
 
     final Random random;

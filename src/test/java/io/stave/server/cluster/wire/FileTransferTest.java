@@ -16,8 +16,8 @@ import com.alipay.sofa.jraft.storage.io.LocalDirReader;
 import com.google.protobuf.Message;
 import io.stave.engine.io.PowerCut;
 import io.stave.server.cluster.machine.FileDigest;
+import io.stave.server.cluster.wire.FileTransfer.RemoteFile;
 import io.stave.server.cluster.wire.FileTransfer.SourceException;
-import io.stave.server.cluster.wire.FileTransfer.Wanted;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -37,14 +37,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 class FileTransferTest {
 
-    private static final int PIECE = (int) TransferPace.PIECE;
+    private static final int PIECE = (int) TransferThrottle.CHUNK_BYTES;
 
     @TempDir
     Path root;
 
     private Path there;
     private Path here;
-    private final List<Wanted> wanted = new ArrayList<>();
+    private final List<RemoteFile> wanted = new ArrayList<>();
 
     /** How many bytes the other node has sent, and after how many it is lost. */
     private long sent;
@@ -65,7 +65,7 @@ class FileTransferTest {
 
     private void add(String name, byte[] content) throws IOException {
         Path file = Files.write(there.resolve(name), content);
-        wanted.add(new Wanted("data/" + name, Optional.of(FileDigest.of(file))));
+        wanted.add(new RemoteFile("data/" + name, Optional.of(FileDigest.of(file))));
     }
 
     /** A transfer from the engine's own service, which released nodes have as well. */
@@ -92,8 +92,8 @@ class FileTransferTest {
     private void bring() throws Exception {
         FileTransfer transfer = transfer();
         transfer.keepOnly(wanted);
-        transfer.bring(wanted);
-        for (Wanted file : wanted) {
+        transfer.download(wanted);
+        for (RemoteFile file : wanted) {
             assertArrayEquals(
                     Files.readAllBytes(there.resolveSibling(file.name())), Files.readAllBytes(transfer.path(file)));
         }
@@ -101,7 +101,7 @@ class FileTransferTest {
 
     private long all() throws IOException {
         long bytes = 0;
-        for (Wanted file : wanted) {
+        for (RemoteFile file : wanted) {
             bytes += Files.size(there.resolveSibling(file.name()));
         }
         return bytes;
@@ -122,14 +122,14 @@ class FileTransferTest {
     }
 
     @Test
-    void goesOnWhereItWasEndedAlsoWhenFilesHaveOtherNames() throws Exception {
+    void transferResumesEvenIfFilesWereRenamed() throws Exception {
         while (sent < all() / 2) {
             lostAfter = sent + 5 * PIECE;
             assertThrows(SourceException.class, this::bring);
         }
         for (int i = 0; i < wanted.size(); i++) {
-            Wanted file = wanted.get(i);
-            Wanted next = new Wanted("data/next" + i, file.digest());
+            RemoteFile file = wanted.get(i);
+            RemoteFile next = new RemoteFile("data/next" + i, file.digest());
             Files.move(there.resolveSibling(file.name()), there.resolveSibling(next.name()));
             wanted.set(i, next);
         }
@@ -140,21 +140,21 @@ class FileTransferTest {
 
     /** A store cuts them off when it is opened. */
     @Test
-    void zerosAtTheEndOfFilesMayBeFewerByThen() throws Exception {
+    void trailingZerosMayBeTruncatedDuringTransfer() throws Exception {
         byte[] content = new byte[3 * PIECE + 9];
         new Random(7).nextBytes(content);
         Path file = Files.write(there.resolve("7.seg"), content);
         try (FileChannel ahead = FileChannel.open(file, StandardOpenOption.WRITE)) {
             int unused = ahead.write(ByteBuffer.allocate(1), 9 * PIECE);
-            Wanted described = new Wanted("data/7.seg", Optional.of(FileDigest.of(file)));
+            RemoteFile described = new RemoteFile("data/7.seg", Optional.of(FileDigest.of(file)));
             wanted.clear();
             wanted.add(described);
-            transfer().bring(wanted);
+            transfer().download(wanted);
             Files.delete(transfer().path(described));
             var unusedToo = ahead.truncate(content.length);
         }
         FileTransfer transfer = transfer();
-        transfer.bring(wanted);
+        transfer.download(wanted);
         assertTrue(sent < 7 * PIECE, "the zeros are not sent");
         byte[] brought = Files.readAllBytes(transfer.path(wanted.get(0)));
         assertArrayEquals(content, Arrays.copyOf(brought, content.length));
@@ -162,7 +162,7 @@ class FileTransferTest {
     }
 
     @Test
-    void bringsAgainWhatTheDiskHasLost() throws Exception {
+    void dataLostFromDiskIsTransferredAgain() throws Exception {
         lostAfter = 30L * PIECE;
         assertThrows(SourceException.class, this::bring);
         lostAfter = Long.MAX_VALUE;
@@ -177,8 +177,8 @@ class FileTransferTest {
     }
 
     @Test
-    void filesWhoseDigestNobodyKnowsAreBroughtWhole() throws Exception {
-        wanted.replaceAll(file -> new Wanted(file.name(), Optional.empty()));
+    void filesWithoutADigestAreTransferredInFull() throws Exception {
+        wanted.replaceAll(file -> new RemoteFile(file.name(), Optional.empty()));
         bring();
         long once = sent;
         assertEquals(all(), once);
@@ -187,7 +187,7 @@ class FileTransferTest {
     }
 
     @Test
-    void filesThatAreNotWhatTheOtherNodeSaysAreRefused() throws Exception {
+    void filesThatDoNotMatchTheirDigestAreRejected() throws Exception {
         Files.write(there.resolve("5.seg"), new byte[1], StandardOpenOption.WRITE);
         assertThrows(SourceException.class, this::bring);
         try (FileChannel file = FileChannel.open(there.resolve("5.seg"), StandardOpenOption.WRITE)) {
@@ -197,7 +197,7 @@ class FileTransferTest {
     }
 
     @Test
-    void whatNobodyNeedsIsDeleted() throws Exception {
+    void unneededFilesAreDeleted() throws Exception {
         bring();
         wanted.clear();
         bring();
@@ -207,10 +207,10 @@ class FileTransferTest {
     }
 
     @Test
-    void endsWhenItIsCancelled() {
+    void cancelStopsTheTransfer() {
         FileTransfer transfer = new FileTransfer(here, (request, answer) -> {}, bytes -> bytes);
         var canceller = new Thread(transfer::cancel);
         canceller.start();
-        assertThrows(CancellationException.class, () -> transfer.bring(wanted));
+        assertThrows(CancellationException.class, () -> transfer.download(wanted));
     }
 }

@@ -17,7 +17,7 @@ class RemoteClockTest {
 
     /** Or a request would be carried out after its sender has given it up. */
     @Property
-    void itIsNeverLaterThanTheTruth(
+    void estimateNeverExceedsTheTrueTime(
             @ForAll @LongRange(min = -1_000_000, max = 1_000_000) long accepted,
             @ForAll @Size(max = 50) List<@LongRange(min = 0, max = 60_000) Long> delays) {
         RemoteClock clock = new RemoteClock(accepted);
@@ -25,30 +25,30 @@ class RemoteClockTest {
         for (long delay : delays) {
             long sent = now - accepted;
             now += delay;
-            clock.heard(sent, now);
+            clock.observe(sent, now);
             assertTrue(clock.at(now) <= now - accepted, "after " + delay);
         }
     }
 
     @Test
-    void theFastestOfTheLastMessagesTellsBest() {
+    void fastestRecentMessageGivesTheBestEstimate() {
         RemoteClock clock = new RemoteClock(5 * SECOND);
         assertEquals(SECOND, clock.at(6 * SECOND), "the other end accepted the connection before it was up here");
-        clock.heard(4 * SECOND, 6 * SECOND);
+        clock.observe(4 * SECOND, 6 * SECOND);
         assertEquals(4 * SECOND, clock.at(6 * SECOND));
-        clock.heard(4 * SECOND, 7 * SECOND);
+        clock.observe(4 * SECOND, 7 * SECOND);
         assertEquals(5 * SECOND, clock.at(7 * SECOND));
     }
 
     /** As after it was asleep with its machine. */
     @Test
-    void aClockThatHasStoodStillIsFoundOut() {
+    void pausedClockIsDetected() {
         RemoteClock clock = new RemoteClock(0);
         for (long now = SECOND; now < 30 * SECOND; now += SECOND) {
-            clock.heard(now, now);
+            clock.observe(now, now);
         }
         for (long now = 90 * SECOND; now < 120 * SECOND; now += SECOND) {
-            clock.heard(now - 60 * SECOND, now);
+            clock.observe(now - 60 * SECOND, now);
         }
         assertEquals(60 * SECOND, clock.at(120 * SECOND));
     }

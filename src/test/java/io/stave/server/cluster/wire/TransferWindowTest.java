@@ -17,9 +17,9 @@ class TransferWindowTest {
     /** Pieces cross a line one after the other, in a minute and a half that take no time. */
     @ParameterizedTest
     @CsvSource({"0.5, 100", "0.5, 1000", "10, 100", "40, 100", "40, 1000", "150, 100", "300, 100"})
-    void fillsTheLineAndLeavesItToOthersSoon(double roundTripMillis, double megabits) {
+    void windowSaturatesTheLinkWithLittleQueueing(double roundTripMillis, double megabits) {
         double way = roundTripMillis * SECOND / 1000 / 2;
-        double length = TransferPace.PIECE * 8 / (megabits * 1e6) * SECOND;
+        double length = TransferThrottle.CHUNK_BYTES * 8 / (megabits * 1e6) * SECOND;
         TransferWindow window = new TransferWindow(64, 0);
         Deque<Sent> underWay = new ArrayDeque<>();
         double now = 0;
@@ -36,7 +36,7 @@ class TransferWindowTest {
             }
             Sent first = underWay.remove();
             now = first.comes();
-            window.answered((long) first.asked(), (long) now);
+            window.onResponse((long) first.asked(), (long) now);
         }
         assertTrue(pieces * length / now > 0.85, "used " + pieces * length / now);
         assertTrue(waited / pieces < 0.05 * SECOND, "waited " + waited / pieces / SECOND + " s on average");

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Chromium without a window, and one page in it, which runs the scripts of a test. */
+/** A headless Chromium with one page, in which a test can run scripts. */
 final class Chromium implements AutoCloseable {
 
     private static final HttpClient CLIENT = HttpClient.newHttpClient();

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page as browsers get it, and with Chromium as people use it. */
+/** Tests the web console, both as served over HTTP and in Chromium. */
 class ConsoleTest {
 
     /** What somebody does with the page; text that he enters must come back as text. */
@@ -135,7 +135,7 @@ class ConsoleTest {
     }
 
     @Test
-    void thePageIsThereWithAllItNeedsAndNothingOfOthers() throws IOException, InterruptedException {
+    void pageLoadsWithoutThirdPartyResources() throws IOException, InterruptedException {
         HttpResponse<String> page = get("");
         assertEquals(200, page.statusCode());
         assertEquals(
@@ -151,7 +151,7 @@ class ConsoleTest {
     }
 
     @Test
-    void everyRouteThatTheScriptAsksForExists() throws IOException, InterruptedException {
+    void everyRouteUsedByTheScriptExists() throws IOException, InterruptedException {
         for (String route : find("'((?:api|kv)/[a-z0-9/]*)", get("console.js").body())) {
             String answer = get(route).body();
             assertFalse(answer.contains("\"NOT_FOUND\""), route + ": " + answer);
@@ -159,7 +159,7 @@ class ConsoleTest {
     }
 
     @Test
-    void everyElementThatTheScriptNamesIsInThePage() throws IOException, InterruptedException {
+    void everyElementUsedByTheScriptExists() throws IOException, InterruptedException {
         String page = get("").body();
         for (String id : find("\\$\\('([a-z-]+)'\\)", get("console.js").body())) {
             assertTrue(page.contains("id=\"" + id + "\""), id);
@@ -168,7 +168,7 @@ class ConsoleTest {
 
     /** Server and browser have a network of their own, for browsers by themselves look for others in any. */
     @Test
-    void somebodyOnAPhoneChangesAKey() throws Exception {
+    void keyCanBeEditedOnAPhone() throws Exception {
         assumeTrue(Chromium.isThere(), "skipped: there is no Chromium on this machine");
         Outcome visit;
         try {

@@ -14,18 +14,18 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2ConnectionHandlerBuilder;
 import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.stave.server.util.Memory;
+import io.stave.server.util.MemoryBudget;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What one connection of HTTP/2 can have kept for it beside its requests. */
+/** Tests the limits on the memory that one HTTP/2 connection can hold apart from its requests. */
 class Http2LimitsTest {
 
     /** A request for "/", with names and values that HTTP/2 knows: POST and http. */
     private static final byte[] HEAD = {(byte) 0x83, (byte) 0x86, (byte) 0x84};
 
-    private final Memory memory = new Memory(1 << 20);
+    private final MemoryBudget memory = new MemoryBudget(1 << 20);
     private final EmbeddedChannel channel = new EmbeddedChannel();
     private Http2ConnectionHandler handler;
     private Http2Limits limits;
@@ -74,25 +74,25 @@ class Http2LimitsTest {
 
     /** A frame takes more than a hundred times as much as the one byte that may be in it. */
     @Test
-    void aBodyInSmallFramesEndsWhenThereIsNoMemoryForThem() {
+    void bodyInTinyFramesIsAbortedWhenMemoryRunsOut() {
         int count = sendByteByByte(1, 60_000);
         assertTrue(count < 10_000, "took " + count);
         assertTrue(channel.isOpen());
         Http2Stream other = handler.connection().stream(3);
         assertNotNull(other, "others go on");
         assertTrue(limits.count());
-        assertEquals(0, memory.taken(), "it was given back");
+        assertEquals(0, memory.reserved(), "it was given back");
     }
 
     @Test
-    void framesCountOnlyUntilTheyAreTaken() {
+    void framesCountOnlyUntilConsumed() {
         taking = true;
         assertEquals(60_000, sendByteByByte(1, 60_000));
-        assertEquals(0, memory.taken());
+        assertEquals(0, memory.reserved());
     }
 
     @Test
-    void longFramesAreWorthALongRead() {
+    void largeFramesEnableLargeReads() {
         assertFalse(limits.areLong());
         send(0, 0, 1, new byte[10_000]);
         assertTrue(limits.areLong());
@@ -101,7 +101,7 @@ class Http2LimitsTest {
     }
 
     @Test
-    void nothingIsReadOfAClientWhoDoesNotReadHisAnswers() {
+    void readingPausesWhileTheClientDoesNotReadResponses() {
         channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
         channel.runPendingTasks();
         assertFalse(channel.config().isAutoRead());

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class RequestTargetTest {
 
     @Test
-    void parameterComesOnce() {
+    void duplicateParameterIsRejected() {
         for (String query : new String[] {"ttl=5&ttl=6000", "ttl=5&namespace=a&ttl=5", "ttl&ttl="}) {
             RequestTarget target = RequestTarget.of("/kv/a?" + query);
             HttpException refusal = assertThrows(HttpException.class, () -> target.allow("ttl", "namespace"), query);
@@ -21,7 +21,7 @@ class RequestTargetTest {
     }
 
     @Test
-    void parametersThatNobodyCanMeanTakeNoMemoryEach() {
+    void unknownParametersAreNotRetained() {
         String many = IntStream.range(0, 35_000).mapToObj(Integer::toString).collect(Collectors.joining("=&"));
         RequestTarget target = RequestTarget.of("/kv/a?ttl=3s&" + many);
         assertEquals("3s", target.text("ttl"));

@@ -14,11 +14,11 @@ import io.stave.server.http.exchange.HttpException;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
-/** Messages that would take many times their length. */
+/** Tests messages that would expand to many times their size when parsed. */
 class GrpcCallTest {
 
     @Test
-    void fieldsThatNobodyKnowsAreNotKept() {
+    void unknownFieldsAreDiscarded() {
         UnknownFieldSet.Builder unknown = UnknownFieldSet.newBuilder();
         for (int number = 100; number < 1_000; number++) {
             unknown.addField(number, Field.newBuilder().addVarint(1).build());
@@ -41,7 +41,7 @@ class GrpcCallTest {
     }
 
     @Test
-    void tooManyOperationsAreRefusedBeforeTheyAreMade() {
+    void tooManyOperationsAreRejectedBeforeAllocation() {
         assertEquals(10_000, parsedOperations(10_000));
         HttpException refusal = assertThrows(HttpException.class, () -> parsedOperations(500_000));
         assertEquals("BATCH_TOO_LONG", refusal.code());

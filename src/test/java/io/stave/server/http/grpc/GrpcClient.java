@@ -24,10 +24,10 @@ import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The official client of gRPC, which needs no generated classes but those of the messages. */
+/** Wraps the official gRPC client. Only the message classes need to be generated. */
 public final class GrpcClient implements AutoCloseable {
 
-    private record Form<T extends Message>(T example) implements MethodDescriptor.Marshaller<T> {
+    private record ProtoMarshaller<T extends Message>(T example) implements MethodDescriptor.Marshaller<T> {
         @Override
         public InputStream stream(T message) {
             return message.toByteString().newInput();
@@ -65,8 +65,8 @@ public final class GrpcClient implements AutoCloseable {
         return MethodDescriptor.<Q, A>newBuilder()
                 .setType(type)
                 .setFullMethodName(name.contains("/") ? name : "stave.v1.Store/" + name)
-                .setRequestMarshaller(new Form<>(question))
-                .setResponseMarshaller(new Form<>(answer))
+                .setRequestMarshaller(new ProtoMarshaller<>(question))
+                .setResponseMarshaller(new ProtoMarshaller<>(answer))
                 .build();
     }
 

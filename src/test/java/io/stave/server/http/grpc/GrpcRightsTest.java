@@ -19,14 +19,14 @@ import io.stave.server.grpc.v1.ListResponse;
 import io.stave.server.grpc.v1.PutRequest;
 import io.stave.server.grpc.v1.PutResponse;
 import io.stave.server.grpc.v1.UploadRequest;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.run.FrontEnds;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Transaction;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import java.io.IOException;
@@ -39,10 +39,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each method of gRPC takes the right that it should, in the namespace that it is about. */
+/** Tests that each gRPC method requires the correct right in its target namespace. */
 class GrpcRightsTest {
 
-    private static final Map<String, Message> QUESTIONS = Map.of(
+    private static final Map<String, Message> READS = Map.of(
             "Get", GetRequest.getDefaultInstance(),
             "Download", DownloadRequest.getDefaultInstance(),
             "List", ListRequest.getDefaultInstance());
@@ -56,14 +56,14 @@ class GrpcRightsTest {
     @TempDir
     private static Path directory;
 
-    private static LocalStore store;
-    private static Access access;
+    private static StandaloneService store;
+    private static AccessControl access;
     private static FrontEnds server;
 
     @BeforeAll
     static void start() throws IOException {
-        store = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of());
-        access = new Access(directory);
+        store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of());
+        access = new AccessControl(directory);
         server = new FrontEnds(store, access);
     }
 
@@ -98,7 +98,7 @@ class GrpcRightsTest {
     }
 
     @Test
-    void whoMayReadChangesNothing() throws IOException {
+    void readTokenCannotWrite() throws IOException {
         try (GrpcClient reader = client(new Grant("reader", Right.READ, null))) {
             assertRefused(reader, CHANGES);
             assertEquals(Code.PERMISSION_DENIED, upload(reader));
@@ -107,12 +107,12 @@ class GrpcRightsTest {
 
     /** A page has about three megabytes, and is read when the client has taken the one before. */
     @Test
-    void aListEndsWithItsToken() throws IOException {
+    void listStreamEndsWhenItsTokenIsRevoked() throws IOException {
         assertFalse(access.create(new Grant("another", Right.READ, null)).isEmpty(), "or nobody needs a token");
         for (int i = 0; i < 60; i++) {
-            byte[] key = new byte[Key.MAX_LENGTH];
+            byte[] key = new byte[NamespacedKey.MAX_LENGTH];
             key[0] = (byte) i;
-            Command put = new Command.Put(Key.of(Namespace.of("long"), key), new byte[0]);
+            Command put = new Command.Put(NamespacedKey.of(Namespace.of("long"), key), new byte[0]);
             assertTrue(store.execute(Transaction.of(put), Consistency.QUORUM)
                     .join()
                     .applied());
@@ -129,10 +129,10 @@ class GrpcRightsTest {
     }
 
     @Test
-    void aTokenOfANamespaceIsGoodForNoOther() throws IOException {
+    void namespaceTokenIsRejectedInOtherNamespaces() throws IOException {
         try (GrpcClient shop = client(new Grant("shop", Right.ADMIN, Namespace.of("shop")))) {
             assertRefused(shop, CHANGES);
-            assertRefused(shop, QUESTIONS);
+            assertRefused(shop, READS);
             assertEquals(Code.PERMISSION_DENIED, upload(shop));
         }
     }

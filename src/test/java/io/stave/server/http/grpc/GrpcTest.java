@@ -58,7 +58,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The methods of gRPC, as the official client calls them. Each test has keys of its own. */
+/** Tests the gRPC methods with the official client. Each test uses its own keys. */
 class GrpcTest {
 
     @TempDir
@@ -109,7 +109,7 @@ class GrpcTest {
     }
 
     @Test
-    void whatWasPutIsThereWithEverythingThatIsKnownOfIt() {
+    void getReturnsTheValueAndItsMetadata() {
         PutResponse put = put(putRequest("a", "one")
                 .setContentType("text/plain")
                 .setTtl(Duration.newBuilder().setSeconds(60)));
@@ -137,7 +137,7 @@ class GrpcTest {
     }
 
     @Test
-    void aHashIsJsonWithItsType() throws IOException {
+    void hashIsReturnedAsJsonWithItsContentType() throws IOException {
         try (RawClient redis = new RawClient(server.redisPort())) {
             assertEquals(":1", redis.call("HSET", "hash", "name", "lamp"));
         }
@@ -152,7 +152,7 @@ class GrpcTest {
     }
 
     @Test
-    void conditionsKeepWhatOthersHaveWritten() {
+    void conditionsPreventLostUpdates() {
         Condition absent = Condition.newBuilder().setExists(false).build();
         long version = put(putRequest("c", "mine").setCondition(absent)).getVersion();
         StatusRuntimeException refusal = assertRefused(
@@ -175,7 +175,7 @@ class GrpcTest {
     }
 
     @Test
-    void aRepeatedRequestIsCarriedOutOnce() {
+    void idempotentRequestExecutesOnce() {
         AddRequest add = AddRequest.newBuilder()
                 .setKey(bytes("n"))
                 .setBy(-3)
@@ -200,7 +200,7 @@ class GrpcTest {
     }
 
     @Test
-    void aBatchIsDoneWholeOrNotAtAll() {
+    void batchIsAtomic() {
         BatchRequest.Builder batch = BatchRequest.newBuilder()
                 .addOperations(Operation.newBuilder().setKey(bytes("b1")).setPut(bytes("x")))
                 .addOperations(Operation.newBuilder().setKey(bytes("b2")).setDelete(true))
@@ -249,7 +249,7 @@ class GrpcTest {
     }
 
     @Test
-    void listsGoOnBeyondAPage() {
+    void listSpansMultiplePages() {
         for (int from = 0; from < 2_500; from += 500) {
             BatchRequest.Builder batch = BatchRequest.newBuilder().setNamespace("lists");
             for (int i = from; i < from + 500; i++) {
@@ -287,7 +287,7 @@ class GrpcTest {
     }
 
     @Test
-    void valuesOfAnyLengthComeBackAsTheyWerePut() {
+    void valuesOfAnyLengthRoundTrip() {
         for (int length : new int[] {0, 10, 300_000, 1 << 20, (5 << 20) + 7}) {
             for (int pieces : new int[] {70_001, 1 << 20}) {
                 byte[] value = new byte[length];
@@ -322,7 +322,7 @@ class GrpcTest {
     }
 
     @Test
-    void anUploadThatCannotSucceedIsRefusedBeforeItsEnd() {
+    void doomedUploadIsRejectedEarly() {
         put(putRequest("taken", "x"));
         UploadRequest first = UploadRequest.newBuilder()
                 .setPut(PutRequest.newBuilder()
@@ -344,7 +344,7 @@ class GrpcTest {
 
     /** Two clients would each be told that they have created it. */
     @Test
-    void theConditionOfAnUploadHoldsWhenAllOfItHasCome() {
+    void uploadConditionIsCheckedAtCommit() {
         UploadRequest first = UploadRequest.newBuilder()
                 .setPut(PutRequest.newBuilder()
                         .setKey(bytes("lock"))
@@ -357,7 +357,7 @@ class GrpcTest {
     }
 
     @Test
-    void anUploadThatWasCutOffIsNotStored() {
+    void truncatedUploadIsNotStored() {
         UploadRequest first = UploadRequest.newBuilder()
                 .setPut(PutRequest.newBuilder().setKey(bytes("cut off")))
                 .setLength(3)
@@ -392,7 +392,7 @@ class GrpcTest {
     }
 
     @Test
-    void changesComeAsTheyHappen() {
+    void watchStreamsChanges() {
         WatchRequest.Builder request = WatchRequest.newBuilder().setNamespace("watched");
         Iterator<WatchResponse> messages = client.read("Watch", request.build(), WatchResponse.getDefaultInstance());
         String cursor = messages.next().getCursor();
@@ -407,7 +407,7 @@ class GrpcTest {
     }
 
     @Test
-    void quotasSayWhenToComeAgain() {
+    void rateLimitErrorSaysWhenToRetry() {
         GetRequest.Builder request =
                 GetRequest.newBuilder().setNamespace("busy").setKey(bytes("k"));
         long began = System.nanoTime();
@@ -426,7 +426,7 @@ class GrpcTest {
     }
 
     @Test
-    void whatIsNoRequestSaysSo() {
+    void invalidRequestsAreRejected() {
         assertRefused(
                 Code.INVALID_ARGUMENT,
                 "INVALID_NAMESPACE",
@@ -452,7 +452,7 @@ class GrpcTest {
     }
 
     @Test
-    void probesAndToolsFindWhatTheyLookFor() throws Exception {
+    void healthAndReflectionServicesWork() throws Exception {
         HealthCheckResponse health = client.call(
                 "grpc.health.v1.Health/Check",
                 HealthCheckRequest.newBuilder().setService("stave.v1.Store").build(),

@@ -13,13 +13,13 @@ import io.stave.server.grpc.v1.PutRequest;
 import io.stave.server.grpc.v1.PutResponse;
 import io.stave.server.grpc.v1.WatchRequest;
 import io.stave.server.grpc.v1.WatchResponse;
-import io.stave.server.replica.local.LocalStore;
+import io.stave.server.replica.local.StandaloneService;
 import io.stave.server.run.FrontEnds;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.KeyValueService;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -60,8 +60,8 @@ class GrpcWatchTest {
 
     @Test
     void messagesReportTheLagOfTheFeed() throws IOException {
-        try (LocalStore store = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of());
-                FrontEnds server = new FrontEnds(lagging(store, 2_500), new Access(directory));
+        try (StandaloneService store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of());
+                FrontEnds server = new FrontEnds(lagging(store, 2_500), new AccessControl(directory));
                 GrpcClient client = new GrpcClient(server.httpPort())) {
             assertEquals(2_500, watch(client, "").next().getLagMillis());
         }

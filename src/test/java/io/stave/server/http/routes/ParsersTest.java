@@ -21,7 +21,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What users write is read as they mean it, or refused: batches, URLs, ranges, tags. Each failure names its seed. */
+/** Tests that batches, URLs, ranges and entity tags are parsed correctly or rejected. Each failure reports its seed. */
 class ParsersTest {
 
     private static final int SEEDS = 2_000;
@@ -87,8 +87,8 @@ class ParsersTest {
         return text.toString();
     }
 
-    private static Operations parse(String json) {
-        return Operations.parse(Namespace.DEFAULT, json.getBytes(UTF_8));
+    private static BatchOperations parse(String json) {
+        return BatchOperations.parse(Namespace.DEFAULT, json.getBytes(UTF_8));
     }
 
     /** Either it can be read, or the sender is told what is wrong. */
@@ -124,7 +124,7 @@ class ParsersTest {
     }
 
     @Test
-    void textsOfABatchAreTheBytesThatWereMeant() {
+    void batchStringsDecodeToTheIntendedBytes() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             List<byte[]> expected = new ArrayList<>();
@@ -153,7 +153,7 @@ class ParsersTest {
     }
 
     @Test
-    void brokenBatchesAreRefused() {
+    void malformedBatchesAreRejected() {
         byte[] whole =
                 ("{\"operations\":[{\"op\":\"put\",\"key\":\"ä\ud83d\ude00\",\"value\":1.5,\"ttl\":\"1h\",\"if\":7},"
                                 + "{\"op\":\"delete\",\"key64\":\"_w\"}]}")
@@ -162,7 +162,7 @@ class ParsersTest {
             Random random = new Random(seed);
             byte[] changed = whole.clone();
             changed[random.nextInt(changed.length)] = (byte) random.nextInt();
-            read(seed, () -> Operations.parse(Namespace.DEFAULT, changed));
+            read(seed, () -> BatchOperations.parse(Namespace.DEFAULT, changed));
             read(seed, () -> parse(junk(random)));
             read(seed, () -> parse("[{\"op\":\"put\"," + junk(random) + "}]"));
         }
@@ -171,7 +171,7 @@ class ParsersTest {
     }
 
     @Test
-    void whatIsNoJsonIsRefusedInWordsForItsSender() {
+    void invalidJsonGivesAReadableError() {
         for (String json : List.of("[{\"value\":NaN}]", "// mine\n[]", "[{\"op\":\"put\"", "[{'op':1}]")) {
             String refusal =
                     assertThrows(HttpException.class, () -> parse(json)).getMessage();
@@ -182,7 +182,7 @@ class ParsersTest {
     }
 
     @Test
-    void halfACharacterIsRefusedWithItsPlace() {
+    void loneSurrogateIsRejectedWithItsPosition() {
         for (String half : List.of("\\ud83d", "\\ude00", "\\ude00\\ud83d", "\\ud83dx")) {
             String put = "[{\"op\":\"delete\",\"key\":\"a\"},{\"op\":\"put\",\"key\":\"%s\",\"value\":\"%s\"}]";
             String key = assertThrows(HttpException.class, () -> parse(put.formatted("ab" + half, "")))
@@ -196,13 +196,13 @@ class ParsersTest {
         for (byte[] bytes : List.of(new byte[] {-19, -96, -67}, new byte[] {-64, -128}, new byte[] {-28})) {
             String json = "[{\"op\":\"delete\",\"key\":\"" + new String(bytes, ISO_8859_1) + "\"}]";
             HttpException refusal = assertThrows(
-                    HttpException.class, () -> Operations.parse(Namespace.DEFAULT, json.getBytes(ISO_8859_1)));
+                    HttpException.class, () -> BatchOperations.parse(Namespace.DEFAULT, json.getBytes(ISO_8859_1)));
             assertTrue(refusal.getMessage().contains("byte 24 is not"), refusal.getMessage());
         }
     }
 
     @Test
-    void urlsNameAnyBytes() {
+    void urlsCanEncodeAnyBytes() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             byte[] key = new byte[random.nextInt(9)];
@@ -223,13 +223,13 @@ class ParsersTest {
                 byte[] unused = RequestTarget.decode(other.path());
                 other.allow("key64", "ttl");
                 byte[] unusedToo = other.base64("key64");
-                long unusedExpiry = ValueWriter.expiry(other.text("ttl"));
+                long unusedExpiry = KeyWriteHandler.expiry(other.text("ttl"));
             });
         }
     }
 
     @Test
-    void rangesAreThoseOfTheStandard() {
+    void rangesFollowTheRfc() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             long length = 1 + random.nextInt(9);
@@ -257,7 +257,7 @@ class ParsersTest {
     }
 
     @Test
-    void listsOfTagsNameVersions() {
+    void entityTagListsMatchVersions() {
         for (long seed = 0; seed < SEEDS; seed++) {
             Random random = new Random(seed);
             long version = 1 + random.nextInt(5);
@@ -271,32 +271,32 @@ class ParsersTest {
                         .append(other)
                         .append(i == 0 ? "\"" : "\" ,");
             }
-            assertEquals(named, Preconditions.names(tags.toString(), Long.toString(version)), tags.toString());
-            boolean unused = Preconditions.names(junk(random), "1");
+            assertEquals(named, Preconditions.containsTag(tags.toString(), Long.toString(version)), tags.toString());
+            boolean unused = Preconditions.containsTag(junk(random), "1");
         }
     }
 
     @Test
-    void clientsChooseBetweenJsonAndBytes() {
+    void acceptHeaderSelectsJsonOrBytes() {
         String octets = "application/octet-stream";
-        assertEquals(Shape.JSON, Shape.of(null));
-        assertEquals(Shape.JSON, Shape.of("*/*"));
-        assertEquals(Shape.JSON, Shape.of("application/json, text/plain, */*"));
-        assertEquals(Shape.JSON, Shape.of(octets + ";q=0"));
-        assertEquals(Shape.JSON, Shape.of(octets + "; q=0.5, application/json"));
-        assertEquals(Shape.CHOSEN_BYTES, Shape.of("Application/Octet-Stream, */*;q=0.1"));
-        assertEquals(Shape.CHOSEN_BYTES, Shape.of("application/json;q=0.1," + octets));
+        assertEquals(ResponseFormat.JSON, ResponseFormat.of(null));
+        assertEquals(ResponseFormat.JSON, ResponseFormat.of("*/*"));
+        assertEquals(ResponseFormat.JSON, ResponseFormat.of("application/json, text/plain, */*"));
+        assertEquals(ResponseFormat.JSON, ResponseFormat.of(octets + ";q=0"));
+        assertEquals(ResponseFormat.JSON, ResponseFormat.of(octets + "; q=0.5, application/json"));
+        assertEquals(ResponseFormat.CHOSEN_BYTES, ResponseFormat.of("Application/Octet-Stream, */*;q=0.1"));
+        assertEquals(ResponseFormat.CHOSEN_BYTES, ResponseFormat.of("application/json;q=0.1," + octets));
         for (long seed = 0; seed < SEEDS; seed++) {
-            Shape unused = Shape.of(octets + junk(new Random(seed)));
+            ResponseFormat unused = ResponseFormat.of(octets + junk(new Random(seed)));
         }
     }
 
     /** Who sends another request under the same name has to hear of it, and not the answer to the first. */
     @Test
-    void requestsWithTheSameNameAreToldApartByEachOfTheirParts() {
+    void requestDigestDependsOnEveryPart() {
         List<byte[]> digests = Stream.of(List.of("a", "bc"), List.of("ab", "c"), List.of("abc", ""))
                 .map(parts -> parts.stream().map(part -> part.getBytes(UTF_8)).toArray(byte[][]::new))
-                .map(parts -> ValueWriter.idempotency(Namespace.DEFAULT, "name", "PUT", parts)
+                .map(parts -> KeyWriteHandler.idempotency(Namespace.DEFAULT, "name", "PUT", parts)
                         .digest())
                 .toList();
         assertEquals(

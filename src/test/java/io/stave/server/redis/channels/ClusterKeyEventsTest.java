@@ -4,8 +4,8 @@ import static io.stave.server.cluster.TestNodes.until;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.stave.Durability;
+import io.stave.server.cluster.ClusterBootstrap;
 import io.stave.server.cluster.ClusterClient;
-import io.stave.server.cluster.Founding;
 import io.stave.server.cluster.NetworkTest;
 import io.stave.server.cluster.TestNodes;
 import io.stave.server.redis.RawClient;
@@ -25,14 +25,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients of a cluster hear of keys, whichever node leads them. */
+/** Tests keyspace notifications in a cluster, whichever node leads a key's shard. */
 @Timeout(600)
 class ClusterKeyEventsTest {
 
     /** Enough for each shard to have some. */
     private static final int KEYS = 6;
 
-    private static final int LOOKS_BETWEEN_WRITES = 200;
+    private static final int POLLS_BETWEEN_WRITES = 200;
 
     private final List<Server> servers = new ArrayList<>();
 
@@ -51,8 +51,8 @@ class ClusterKeyEventsTest {
 
     @Test
     @Tag("long")
-    void oneSettingHasEachNodeTellOfAllShards(@TempDir Path directory) throws Exception {
-        String invitation = Founding.found(directory.resolve("0"), "127.0.0.1:" + NetworkTest.freePort());
+    void oneSettingEnablesEventsForAllShardsOnEveryNode(@TempDir Path directory) throws Exception {
+        String invitation = ClusterBootstrap.create(directory.resolve("0"), "127.0.0.1:" + NetworkTest.freePort());
         for (int i = 0; i < 2; i++) {
             int node = i;
             servers.add(TestServer.in(directory.resolve(String.valueOf(node)))
@@ -62,7 +62,7 @@ class ClusterKeyEventsTest {
             until(() -> call(node, "SET", "ready", node).equals("+OK"));
         }
         try (ClusterClient client = new ClusterClient(directory.resolve("0"))) {
-            TestNodes.insist(() -> client.divide(2));
+            TestNodes.insist(() -> client.split(2));
         }
         until(() -> call(0, "CLUSTER", "INFO").contains("cluster_size:2"));
         assertEquals("+OK", call(0, "CONFIG", "SET", "notify-keyspace-events", "E$x"));
@@ -85,7 +85,7 @@ class ClusterKeyEventsTest {
                 .forEach(event -> missing.add("[pmessage, *, __keyevent@0__:" + event + ", " + key + "]"));
         until(() -> {
             try {
-                if (looks.getAndIncrement() % LOOKS_BETWEEN_WRITES == 0) {
+                if (looks.getAndIncrement() % POLLS_BETWEEN_WRITES == 0) {
                     String unused = call(0, "SET", key, 1, "PX", 1);
                 }
                 for (String heard = ear.call("PING"); !heard.startsWith("[pong"); heard = ear.read()) {

@@ -5,41 +5,41 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.stave.server.redis.resp.Output;
-import io.stave.server.service.Message;
+import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.Namespace;
-import io.stave.server.util.Memory;
-import io.stave.server.util.Memory.Share;
+import io.stave.server.service.PubSubMessage;
+import io.stave.server.util.MemoryBudget;
+import io.stave.server.util.MemoryBudget.Share;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The memory that messages take while they wait for many subscribers. */
+/** Tests the memory accounting of messages queued for many subscribers. */
 class FanOutTest {
 
     private static final int LIMIT = 4 << 20;
     private static final int LENGTH = 100_000;
 
-    private final Memory memory = new Memory(LIMIT);
-    private final Channels channels = new Channels();
+    private final MemoryBudget memory = new MemoryBudget(LIMIT);
+    private final PubSubBroker channels = new PubSubBroker();
     private final List<Subscriber> subscribers = new ArrayList<>();
     private int disconnected;
 
-    private Subscriber subscribe(Kind kind, String name) {
+    private Subscriber subscribe(SubscriptionKind kind, String name) {
         Share share = memory.share();
-        share.known(true);
-        Subscriber subscriber = new Subscriber(share, new Subscriber.Line() {
+        share.authenticated(true);
+        Subscriber subscriber = new Subscriber(share, new Subscriber.Sink() {
             @Override
-            public boolean mayHear(Message message) {
+            public boolean mayReceive(PubSubMessage message) {
                 return true;
             }
 
             @Override
-            public void ring() {}
+            public void wakeUp() {}
 
             @Override
-            public void cut() {
+            public void disconnect() {
                 disconnected++;
             }
         });
@@ -49,12 +49,14 @@ class FanOutTest {
     }
 
     private void publish(String channel, String text) {
-        assertTrue(channels.tell(new Message(Namespace.DEFAULT, false, false, ascii(channel), ascii(text))) > 0);
+        assertTrue(
+                channels.deliverLocally(new PubSubMessage(Namespace.DEFAULT, false, false, ascii(channel), ascii(text)))
+                        > 0);
     }
 
     private String read(Subscriber subscriber, int pieceLength) {
         StringBuilder all = new StringBuilder();
-        Output out = new Output(memory, 0);
+        RespOutput out = new RespOutput(memory, 0);
         while (subscriber.writeNext(out, pieceLength)) {
             assertTrue(out.length() <= pieceLength + 1);
             assertTrue(subscriber.hasNext(), "the next message would not wake the connection");
@@ -66,24 +68,24 @@ class FanOutTest {
     }
 
     @Test
-    void aMessageCountsOnceForAllChannelsAndPatterns() {
+    void messageCountsOnceForAllChannelsAndPatterns() {
         for (int i = 0; i < 100; i++) {
-            subscribe(Kind.CHANNEL, "a");
-            subscribe(Kind.PATTERN, "[a" + i + "]");
+            subscribe(SubscriptionKind.CHANNEL, "a");
+            subscribe(SubscriptionKind.PATTERN, "[a" + i + "]");
         }
         String text = "x".repeat(LENGTH);
         publish("a", text);
         assertEquals(0, disconnected);
         for (Subscriber subscriber : subscribers) {
-            assertTrue(memory.taken() > LENGTH && memory.taken() < 2 * LENGTH, "taken: " + memory.taken());
+            assertTrue(memory.reserved() > LENGTH && memory.reserved() < 2 * LENGTH, "taken: " + memory.reserved());
             assertTrue(read(subscriber, 8_192).endsWith("\r\n" + text + "\r\n"));
         }
-        assertEquals(0, memory.taken());
+        assertEquals(0, memory.reserved());
     }
 
     @Test
-    void aMessageMayBeSplitAnywhere() {
-        Subscriber subscriber = subscribe(Kind.CHANNEL, "a");
+    void messageMayBeSplitAtAnyOffset() {
+        Subscriber subscriber = subscribe(SubscriptionKind.CHANNEL, "a");
         for (int pieceLength = 1; pieceLength < 40; pieceLength++) {
             publish("a", "hello");
             assertEquals("*3\r\n$7\r\nmessage\r\n$1\r\na\r\n$5\r\nhello\r\n", read(subscriber, pieceLength));
@@ -91,18 +93,18 @@ class FanOutTest {
     }
 
     @Test
-    void subscribersThatDoNotReadAreDisconnectedBeforeMemoryRunsOut() {
+    void slowSubscribersAreDisconnectedBeforeMemoryRunsOut() {
         String text = "x".repeat(LENGTH);
         for (int i = 0; i < 10; i++) {
-            Subscriber subscriber = subscribe(Kind.CHANNEL, "c" + i);
+            Subscriber subscriber = subscribe(SubscriptionKind.CHANNEL, "c" + i);
             for (int sent = 0; sent <= LIMIT; sent += LENGTH) {
                 publish("c" + i, text);
-                assertTrue(memory.taken() < LIMIT);
+                assertTrue(memory.reserved() < LIMIT);
             }
-            subscriber.writeNext(new Output(memory), 10); // A partly written message must be released too.
+            subscriber.writeNext(new RespOutput(memory), 10); // A partly written message must be released too.
         }
         assertEquals(10, disconnected);
         subscribers.forEach(Subscriber::close);
-        assertEquals(0, memory.taken());
+        assertEquals(0, memory.reserved());
     }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each command about hashes, and what the others do with one, as a client sees it. */
+/** Tests the hash commands, and how other commands treat hashes, from the client's point of view. */
 class HashCommandsTest {
 
     private static final String WRONG = "-WRONGTYPE Operation against a key holding the wrong kind of value";
@@ -105,7 +105,7 @@ class HashCommandsTest {
     }
 
     @Test
-    void aHashIsAKeyLikeOthers() throws IOException {
+    void genericKeyCommandsWorkOnHashes() throws IOException {
         client.play("""
                 HSET h a 1 => :1
                 SET s 1 => +OK
@@ -132,7 +132,7 @@ class HashCommandsTest {
     }
 
     @Test
-    void theWrongTypeIsRefusedAndStays() throws IOException {
+    void wrongTypeIsRejectedAndLeavesTheValueUnchanged() throws IOException {
         String before = "[a, 1]";
         assertEquals(":1", client.call("HSET", "h", "a", "1"));
         assertEquals("+OK", client.call("SET", "s", "1"));
@@ -179,7 +179,7 @@ class HashCommandsTest {
     }
 
     @Test
-    void transactionsAndTheThirdVersionOfTheProtocol() throws IOException {
+    void hashesWorkInTransactionsAndResp3() throws IOException {
         client.play("""
                 WATCH h => +OK
                 MULTI => +OK
@@ -206,7 +206,7 @@ class HashCommandsTest {
     }
 
     @Test
-    void fieldsAreDrawnByLot() throws IOException {
+    void hrandfieldReturnsRandomFields() throws IOException {
         client.play("""
                 HRANDFIELD none => nil
                 HRANDFIELD none 3 => []
@@ -231,7 +231,7 @@ class HashCommandsTest {
     }
 
     @Test
-    void aScanHasAllFieldsAtOnce() throws IOException {
+    void hscanReturnsAllFieldsAtOnce() throws IOException {
         client.play("""
                 HSET h name lamp age 42 nick A => :3
                 HSCAN h 0 => [0, [name, lamp, age, 42, nick, A]]
@@ -242,15 +242,15 @@ class HashCommandsTest {
                 HSCAN h 0 COUNT 0 => -ERR syntax error
                 HSCAN h 0 MATCH => -ERR syntax error
                 """);
-        assertTrue(client.call("HSCAN", "h", "0", "MATCH", "x".repeat(2_000)).startsWith("-ERR a pattern"));
+        assertTrue(client.call("HSCAN", "h", "0", "MATCH", "x".repeat(2_000)).startsWith("-ERR field pattern"));
     }
 
     @Test
-    void aHashHasALimitAndMayHaveVeryManyFields() throws IOException {
+    void hashIsLimitedBySizeNotFieldCount() throws IOException {
         byte[] large = new byte[1_000_000];
         assertEquals(":1", client.call("HSET", "h", "large", large));
         String refusal = client.call("HSET", "h", "more", new byte[50_000]);
-        assertTrue(refusal.startsWith("-ERR the hash would have more than 1048576 bytes"), refusal);
+        assertTrue(refusal.startsWith("-ERR the hash would exceed 1048576 bytes"), refusal);
         assertEquals(":1", client.call("HLEN", "h"));
         assertTrue(client.call("HSET", "h", "more", new byte[2_000_000]).startsWith("-ERR string exceeds"));
 

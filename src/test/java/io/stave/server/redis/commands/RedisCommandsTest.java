@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each command, as a client sees it. */
+/** Tests each Redis command from the client's point of view. */
 class RedisCommandsTest {
 
     @TempDir
@@ -83,7 +83,7 @@ class RedisCommandsTest {
     }
 
     @Test
-    void optionsOfSet() throws IOException {
+    void setOptions() throws IOException {
         client.play("""
                 SET a 1 XX => nil
                 SET a 1 NX => +OK
@@ -206,7 +206,7 @@ class RedisCommandsTest {
     }
 
     @Test
-    void valuesThatWouldFillTheMemoryAreNotReadTogether() throws IOException {
+    void mgetThatWouldExhaustMemoryIsRejected() throws IOException {
         assertEquals("+OK", client.call("SET", "a", "v".repeat(1_000_000)));
         Object[] words = new Object[100];
         Arrays.fill(words, "a");
@@ -283,7 +283,7 @@ class RedisCommandsTest {
     }
 
     @Test
-    void watchedKeysMustNotChange() throws IOException {
+    void execAbortsIfAWatchedKeyChanged() throws IOException {
         client.play("""
                 WATCH a b => +OK
                 MULTI => +OK
@@ -315,7 +315,7 @@ class RedisCommandsTest {
     }
 
     @Test
-    void namespacesKeepTheirKeysApart() throws IOException {
+    void namespacesAreIsolated() throws IOException {
         client.play("""
                 SET a 0 => +OK
                 SELECT 5 => +OK
@@ -340,7 +340,7 @@ class RedisCommandsTest {
 
     /** Several clients take these parts of the line for numbers, and fail without one of them. */
     @Test
-    void aClientIsDescribedWithAllNumbersOfRedis() throws IOException {
+    void clientInfoHasAllNumericRedisFields() throws IOException {
         String line = client.call("CLIENT", "INFO");
         for (String name : ("id age idle db sub psub ssub multi qbuf qbuf-free argv-mem multi-mem rbs rbp obl oll omem "
                         + "tot-mem redir resp")
@@ -350,7 +350,7 @@ class RedisCommandsTest {
     }
 
     @Test
-    void whatClientsAskWhenTheyConnect() throws IOException {
+    void connectionSetupCommands() throws IOException {
         client.play("""
                 PING => +PONG
                 PING hello => hello
@@ -403,7 +403,7 @@ class RedisCommandsTest {
     }
 
     @Test
-    void thirdVersionOfTheProtocolHasItsOwnTypes() throws IOException {
+    void resp3UsesItsOwnTypes() throws IOException {
         client.play("""
                 HELLO 3 => {server=redis, version=7.2.4, proto=:3, id=:*
                 GET none => nil3

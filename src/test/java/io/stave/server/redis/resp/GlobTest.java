@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Patterns mean the same as in Redis, and take no time to speak of. */
+/** Tests that glob patterns match as in Redis, without pathological running times. */
 class GlobTest {
 
     private static final long SEED = 11;
@@ -23,7 +23,7 @@ class GlobTest {
     }
 
     @Test
-    void marksStandForCharacters() {
+    void wildcardsAndClassesMatch() {
         assertTrue(matches("user:*", "user:1"));
         assertTrue(matches("h?llo", "hallo"));
         assertFalse(matches("h?llo", "hllo"));
@@ -34,7 +34,7 @@ class GlobTest {
         assertFalse(matches("\\*", "a"));
         assertTrue(matches("", ""));
         assertTrue(matches("**", ""));
-        assertThrows(ReplyException.class, () -> matches("a".repeat(Glob.LONGEST + 1), ""));
+        assertThrows(ReplyException.class, () -> matches("a".repeat(Glob.MAX_LENGTH + 1), ""));
     }
 
     /** Tries all ways, as the words of the manual say it. */
@@ -65,7 +65,7 @@ class GlobTest {
     }
 
     @Test
-    void whatMatchesIsWhatAnyWayMatches() {
+    void agreesWithAReferenceMatcher() {
         Random random = new Random(SEED);
         String[] parts = {"a", "b", "c", "a", "b", "?", "*", "*", "[ab]", "[^a]", "[b-c]", "\\*", "\\a"};
         int matching = 0;
@@ -91,7 +91,7 @@ class GlobTest {
 
     /** To try all ways would take longer than the build. */
     @Test
-    void longPatternsAndKeysEndSoon() {
+    void longPatternsAndKeysMatchQuickly() {
         String key = "a".repeat(60_000);
         assertFalse(matches("*" + "a".repeat(16_000) + "b", key));
         assertFalse(matches("*a".repeat(8_000) + "b", key));

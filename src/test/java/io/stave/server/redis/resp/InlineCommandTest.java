@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** A typed line has the words that were meant, whatever bytes are in them. */
+/** Tests that inline commands are split into the intended arguments, whatever bytes they contain. */
 class InlineCommandTest {
 
     private static final long SEED = 5;
@@ -38,7 +38,7 @@ class InlineCommandTest {
     }
 
     @Test
-    void quotedWordsAreReadAsTheyWere() {
+    void quotedArgumentsRoundTrip() {
         Random random = new Random(SEED);
         for (int round = 0; round < 20_000; round++) {
             List<byte[]> words = new ArrayList<>();
@@ -54,7 +54,7 @@ class InlineCommandTest {
                 line.writeBytes(quoted(word, random));
                 line.writeBytes(RawClient.ascii(" ".repeat(1 + random.nextInt(2))));
             }
-            Words found = new Words();
+            CommandArgs found = new CommandArgs();
             InlineCommand.split(line.toByteArray(), 0, line.size(), found);
             assertEquals(words.size(), found.count());
             for (int i = 0; i < words.size(); i++) {
@@ -64,7 +64,7 @@ class InlineCommandTest {
     }
 
     @Test
-    void anyLineHasWordsOrAnOpenQuotationMark() {
+    void anyLineParsesOrHasUnbalancedQuotes() {
         Random random = new Random(SEED);
         for (int round = 0; round < 100_000; round++) {
             byte[] line = new byte[random.nextInt(12)];
@@ -72,7 +72,7 @@ class InlineCommandTest {
                 line[i] = (byte) (random.nextInt(4) == 0 ? random.nextInt() : "'\"\\x4 an".charAt(random.nextInt(8)));
             }
             try {
-                Words found = new Words();
+                CommandArgs found = new CommandArgs();
                 InlineCommand.split(line, 0, line.length, found);
                 assertTrue(found.count() <= (line.length + 1) / 2);
             } catch (ReplyException e) {

@@ -8,7 +8,7 @@ import io.stave.server.redis.RawClient;
 import io.stave.server.run.Server;
 import io.stave.server.run.TestServer;
 import io.stave.server.service.Namespace;
-import io.stave.server.util.Access;
+import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
 import java.io.IOException;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Scripts as clients see them. */
+/** Tests Lua scripting from the client's point of view. */
 class ScriptCommandsTest {
 
     private static final String SUM = "return ARGV[1] + ARGV[2]";
@@ -62,7 +62,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void scriptsAreAnsweredAsInRedis() throws IOException {
+    void scriptRepliesMatchRedis() throws IOException {
         List<Executable> checks = new ArrayList<>();
         try (InputStream file = ScriptCommandsTest.class.getResourceAsStream("replies.txt")) {
             for (String line : new String(file.readAllBytes(), StandardCharsets.ISO_8859_1)
@@ -81,7 +81,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void loadedScriptsAreKnownAfterARestartAndOthersUntilThen() throws IOException {
+    void onlyLoadedScriptsSurviveARestart() throws IOException {
         assertEquals("-NOSCRIPT No matching script. Please use EVAL.", client.call("EVALSHA", SUM_DIGEST, 0, 1, 2));
         assertEquals("[:0]", client.call("SCRIPT", "EXISTS", SUM_DIGEST));
         assertEquals(SUM_DIGEST, client.call("SCRIPT", "LOAD", SUM));
@@ -98,7 +98,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void olderScriptsMakeRoomForOthers() throws IOException {
+    void oldestScriptsAreEvicted() throws IOException {
         String comment = "-- " + "x".repeat(300_000);
         List<String> digests = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
@@ -111,7 +111,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void wrongCommandsAreRefused() throws IOException {
+    void invalidCommandsAreRejected() throws IOException {
         client.play("""
                 EVAL x => -ERR wrong number of arguments for 'eval' command
                 EVAL x 1 => -ERR Number of keys can't be greater than number of args
@@ -130,7 +130,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void scriptsThatOnlyReadCannotWrite() throws IOException {
+    void readOnlyScriptsCannotWrite() throws IOException {
         String set = "return redis.call('set', KEYS[1], 1)";
         assertTrue(client.call("EVAL_RO", set, 1, "a").startsWith("-ERR Write commands are not allowed"));
         assertTrue(eval("#!lua flags=no-writes\n" + set, 1, "a").startsWith("-ERR Write commands are not allowed"));
@@ -140,7 +140,7 @@ class ScriptCommandsTest {
 
     /** As in Redis, what was written before an error stays; what a limit has ended leaves nothing. */
     @Test
-    void whatWasWrittenBeforeAnErrorStaysButNotBeforeALimit() throws IOException {
+    void writesSurviveAScriptErrorButNotAnExceededLimit() throws IOException {
         assertTrue(eval("redis.call('set', KEYS[1], 1) error('x')", 1, "a").startsWith("-ERR user_script:1: x"));
         assertEquals("1", client.call("GET", "a"));
         // Byte by byte it would take seconds, and might meet the limit of time first.
@@ -160,7 +160,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void aScriptCanBeEndedAndHoldsUpNobody() throws IOException {
+    void runningScriptCanBeKilledAndBlocksNoClient() throws IOException {
         try (RawClient other = new RawClient(server.redisPort())) {
             other.send(RawClient.command("EVAL", "redis.call('set', KEYS[1], 1) while true do end", 1, "a"));
             while (client.call("SCRIPT", "KILL").startsWith("-NOTBUSY")) {
@@ -192,7 +192,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void everyCountCountsOnceWhoeverCounts() throws IOException {
+    void concurrentIncrementsApplyExactlyOnce() throws IOException {
         Random random = new Random(11);
         String increment =
                 "local n = tonumber(redis.call('get', KEYS[1]) or 0) redis.call('set', KEYS[1], n + 1) return n";
@@ -220,7 +220,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void timeStandsStillInAScript() throws IOException {
+    void timeIsFrozenDuringAScript() throws IOException {
         assertEquals(":1", eval("""
                         redis.call('set', KEYS[1], 1, 'PX', 5)
                         local began = redis.call('time')
@@ -231,7 +231,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void aNamespaceThatAScriptChoosesIsItsOwn() throws IOException {
+    void selectInAScriptDoesNotAffectTheConnection() throws IOException {
         assertEquals("+OK", client.call("SELECT", "7"));
         assertEquals("+OK", eval("return redis.call('set', 'a', 7)"));
         assertEquals("+OK", client.call("SELECT", "0"));
@@ -241,9 +241,9 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void aClientMayDoNoMoreByAScript() throws IOException {
+    void scriptHasOnlyItsCallersRights() throws IOException {
         stop();
-        String token = new Access(directory).create(new Grant("reader", Right.READ, Namespace.of("shop")));
+        String token = new AccessControl(directory).create(new Grant("reader", Right.READ, Namespace.of("shop")));
         start();
         assertEquals("-NOAUTH Authentication required.", eval("return 1"));
         assertEquals("+OK", client.call("AUTH", token));
@@ -265,7 +265,7 @@ class ScriptCommandsTest {
     }
 
     @Test
-    void scriptsRunInOrderWithTheOtherCommandsOfATransaction() throws IOException {
+    void scriptsRunInOrderWithinATransaction() throws IOException {
         client.call("SCRIPT", "LOAD", SUM);
         restart();
         String append = "return redis.call('append', KEYS[1], ARGV[1])";

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.ChangedKeys.Query;
-import io.stave.server.service.Key;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Slots;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
@@ -23,12 +23,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** How requests wait for a source that is behind. */
+/** Tests how requests wait for a lagging source. */
 @Timeout(60)
 class WatchersTest {
 
-    private static final Position START = Position.of(1, 5);
-    private static final Position TOLD = Position.of(1, 9);
+    private static final FeedPosition START = FeedPosition.of(1, 5);
+    private static final FeedPosition TOLD = FeedPosition.of(1, 9);
 
     /** Has nothing new when it is read for the first time. */
     private static class LateSource implements Watchers.Source {
@@ -40,26 +40,26 @@ class WatchersTest {
         }
 
         @Override
-        public CompletableFuture<Position> follow() {
+        public CompletableFuture<FeedPosition> follow() {
             return CompletableFuture.completedFuture(TOLD);
         }
 
         @Override
-        public CompletableFuture<Changed> read(Position after, byte[] prefix, int limit) {
+        public CompletableFuture<ChangePage> read(FeedPosition after, byte[] prefix, int limit) {
             boolean isFirst = reads.getAndIncrement() == 0;
-            return CompletableFuture.completedFuture(new Changed(List.of(), isFirst ? after : TOLD, !isFirst));
+            return CompletableFuture.completedFuture(new ChangePage(List.of(), isFirst ? after : TOLD, !isFirst));
         }
     }
 
     private static CompletableFuture<ChangedKeys> ask(Executor workers) {
         Watchers watchers = new Watchers(new LateSource(), workers);
         watchers.begin(TOLD);
-        return watchers.ask(new Query(Namespace.DEFAULT, new byte[0], START.encode(), 1, TimeUnit.HOURS.toMillis(1)));
+        return watchers.poll(new Query(Namespace.DEFAULT, new byte[0], START.encode(), 1, TimeUnit.HOURS.toMillis(1)));
     }
 
     /** With up to two processors the JDK's default executor starts a thread for each step. */
     @Test
-    void theWorkersAskAgain() throws Exception {
+    void retryRunsOnAWorkerThread() throws Exception {
         CompletableFuture<Runnable> step = new CompletableFuture<>();
         CompletableFuture<ChangedKeys> answer = ask(step::complete);
         Object unused = CompletableFuture.anyOf(step, answer).get();
@@ -88,13 +88,14 @@ class WatchersTest {
         ManualSource source = new ManualSource();
         Watchers watchers = new Watchers(source, Runnable::run);
         watchers.begin(TOLD);
-        CompletableFuture<ChangedKeys> first = watchers.ask(poll(0));
-        List<CompletableFuture<ChangedKeys>> later = List.of(watchers.ask(poll(0)), watchers.ask(poll(0)));
+        CompletableFuture<ChangedKeys> first = watchers.poll(poll(0));
+        List<CompletableFuture<ChangedKeys>> later = List.of(watchers.poll(poll(0)), watchers.poll(poll(0)));
         source.rounds.get(0).complete(0L);
         assertEquals(List.of(), first.join().changes());
 
-        KeyChange change = new KeyChange(Key.of(Namespace.DEFAULT, new byte[] {1}), 10, 10, false, Value.NEVER);
-        watchers.tell(Slots.ALL, 9, List.of(change), 10, 10);
+        KeyChange change =
+                new KeyChange(NamespacedKey.of(Namespace.DEFAULT, new byte[] {1}), 10, 10, false, Value.NEVER);
+        watchers.publish(Slots.ALL, 9, List.of(change), 10, 10);
         source.rounds.get(1).complete(0L);
         later.forEach(page -> assertEquals(1, page.join().changes().size()));
         assertEquals(2, source.rounds.size());
@@ -105,19 +106,19 @@ class WatchersTest {
         ManualSource source = new ManualSource();
         Watchers watchers = new Watchers(source, Runnable::run);
         watchers.begin(TOLD);
-        CompletableFuture<ChangedKeys> page = watchers.ask(poll(500));
+        CompletableFuture<ChangedKeys> page = watchers.poll(poll(500));
         source.rounds.get(0).complete(0L);
         assumeFalse(page.isDone(), "the wait was over before the request was parked");
         while (source.rounds.size() < 2 && !page.isDone()) {
             LockSupport.parkNanos(10_000_000);
-            watchers.endLate();
+            watchers.completeTimedOut();
         }
         source.rounds.get(1).complete(450L);
         assertEquals(450, page.join().lagMillis());
     }
 
     @Test
-    void nobodyWaitsForWorkersThatHaveStopped() {
+    void requestFailsIfTheWorkersHaveStopped() {
         CompletableFuture<ChangedKeys> answer = ask(step -> {
             throw new RejectedExecutionException();
         });

@@ -11,9 +11,9 @@ import io.stave.Options;
 import io.stave.Stave;
 import io.stave.StoreFailedException;
 import io.stave.server.service.Command;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Transaction;
@@ -41,33 +41,33 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Writes that an event loop carries out in the place of the writing thread. The test is that loop. */
+/** Tests writes executed by an event loop instead of the writer thread. The test plays the event loop. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class EventLoopWritesTest {
 
-    private static final Key KEY = Key.of(Namespace.DEFAULT, "key".getBytes(UTF_8));
+    private static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, "key".getBytes(UTF_8));
 
     @TempDir
     private Path directory;
 
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-    private LocalStore open(Durability durability, Executor loop) {
-        return LocalStore.open(directory.resolve("store"), durability, Map.of(), () -> loop);
+    private StandaloneService open(Durability durability, Executor loop) {
+        return StandaloneService.open(directory.resolve("store"), durability, Map.of(), () -> loop);
     }
 
-    private static CompletableFuture<Outcome> add(LocalStore store) {
+    private static CompletableFuture<Outcome> add(StandaloneService store) {
         return store.execute(Transaction.of(new Command.Add(KEY, 1)), Consistency.QUORUM);
     }
 
-    private static String count(LocalStore store) {
+    private static String count(StandaloneService store) {
         var value = store.get(KEY, Consistency.QUORUM).join();
         assertNotNull(value);
         return new String(value.bytes(), UTF_8);
     }
 
     /** Returns a write that waits for the loop; until the writing thread has gone to sleep, it takes them itself. */
-    private CompletableFuture<Outcome> lent(LocalStore store) {
+    private CompletableFuture<Outcome> lent(StandaloneService store) {
         while (true) {
             CompletableFuture<Outcome> write = add(store);
             if (!tasks.isEmpty()) {
@@ -80,8 +80,8 @@ class EventLoopWritesTest {
     }
 
     @Test
-    void oneTaskWritesAllThatHasComeBeforeIt() {
-        try (LocalStore store = open(Durability.OS, tasks::add)) {
+    void oneTaskWritesEverythingQueuedBeforeIt() {
+        try (StandaloneService store = open(Durability.OS, tasks::add)) {
             CompletableFuture<Outcome> first = lent(store);
             CompletableFuture<Outcome> second = add(store);
             boolean wasEarly = first.isDone() || second.isDone();
@@ -94,8 +94,8 @@ class EventLoopWritesTest {
 
     /** A loop reads from none of its connections while it has tasks, and other loops may bring writes without end. */
     @Test
-    void aLoopLeavesWritesThatKeepComingToTheThread() {
-        try (LocalStore store = open(Durability.OS, tasks::add)) {
+    void loopHandsSustainedWritesToTheWriterThread() {
+        try (StandaloneService store = open(Durability.OS, tasks::add)) {
             for (int round = 0; round < 20; round++) { // At first all batches are slow, which also spares the loop.
                 AtomicBoolean more = new AtomicBoolean(true);
                 CompletableFuture<Boolean> ended = new CompletableFuture<>();
@@ -114,7 +114,10 @@ class EventLoopWritesTest {
 
     /** Has a batch take a tenth of a millisecond at least, and another write arrive meanwhile. */
     private static void follow(
-            CompletableFuture<Outcome> write, LocalStore store, AtomicBoolean more, CompletableFuture<Boolean> ended) {
+            CompletableFuture<Outcome> write,
+            StandaloneService store,
+            AtomicBoolean more,
+            CompletableFuture<Boolean> ended) {
         var unused = write.whenComplete((outcome, failure) -> {
             long until = System.nanoTime() + 100_000;
             while (System.nanoTime() - until < 0) {
@@ -129,31 +132,31 @@ class EventLoopWritesTest {
     }
 
     @Test
-    void noLoopWaitsForAForce() {
+    void loopNeverWaitsForAnFsync() {
         AtomicInteger asked = new AtomicInteger();
         Executor loop = task -> {
             asked.incrementAndGet();
             throw new RejectedExecutionException();
         };
-        try (LocalStore store = open(Durability.SYNC, loop)) {
+        try (StandaloneService store = open(Durability.SYNC, loop)) {
             IntStream.range(0, 20).forEach(i -> assertTrue(add(store).join().applied()));
         }
         assertEquals(0, asked.get());
     }
 
     @Test
-    void theThreadWritesForALoopThatHasEnded() {
+    void writerThreadTakesOverFromAStoppedLoop() {
         ExecutorService ended = Executors.newSingleThreadExecutor();
         ended.shutdown();
-        try (LocalStore store = open(Durability.OS, ended)) {
+        try (StandaloneService store = open(Durability.OS, ended)) {
             IntStream.range(0, 20).forEach(i -> assertTrue(add(store).join().applied()));
         }
     }
 
     @Test
-    void loopsAndTheThreadNeverWriteTogether() {
+    void loopsAndWriterThreadNeverWriteConcurrently() {
         ExecutorService loops = Executors.newFixedThreadPool(3);
-        try (LocalStore store = open(Durability.OS, loops)) {
+        try (StandaloneService store = open(Durability.OS, loops)) {
             Runnable client = () -> IntStream.range(0, 2_000)
                     .forEach(i -> assertTrue(add(store).join().applied()));
             IntStream.range(0, 4)
@@ -167,8 +170,8 @@ class EventLoopWritesTest {
     }
 
     @Test
-    void aCloseWaitsForTheLoop() throws InterruptedException {
-        LocalStore store = open(Durability.OS, tasks::add);
+    void closeWaitsForTheLoop() throws InterruptedException {
+        StandaloneService store = open(Durability.OS, tasks::add);
         CompletableFuture<Outcome> write = lent(store);
         Thread closing = new Thread(store::close);
         closing.start();
@@ -187,10 +190,10 @@ class EventLoopWritesTest {
     }
 
     @Test
-    void aStoreThatStopsUnderALoopIsOpenedAgain() {
+    void storeThatFailsOnALoopIsReopened() {
         AtomicBoolean fails = new AtomicBoolean();
         CompletableFuture<Boolean> reopened = new CompletableFuture<>();
-        try (LocalStore store = new LocalStore(
+        try (StandaloneService store = new StandaloneService(
                 () -> {
                     if (fails.getAndSet(false)) {
                         reopened.complete(true);

@@ -9,17 +9,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Procedures on a server on its own. */
+/** Runs the procedure contract on a standalone server. */
 class LocalProceduresTest extends ProcedureContract {
 
     @TempDir
     private Path directory;
 
-    private LocalStore service;
+    private StandaloneService service;
 
     @BeforeEach
     void open() {
-        service = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of());
+        service = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of());
         service.serve(PROCEDURE);
     }
 

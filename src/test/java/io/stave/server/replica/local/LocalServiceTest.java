@@ -9,17 +9,17 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The service of a server on its own. */
+/** Runs the service contract on a standalone server. */
 class LocalServiceTest extends ServiceContract {
 
     @TempDir
     private Path directory;
 
-    private LocalStore service;
+    private StandaloneService service;
 
     @BeforeEach
     void open() {
-        service = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of());
+        service = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of());
     }
 
     @AfterEach

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.server.service.Condition;
-import io.stave.server.service.Key;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
 import io.stave.server.service.Value;
@@ -22,22 +22,22 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A namespace whose quota is four pieces and a little more cannot fill the disk with what it uploads. */
+/** Tests that uploads cannot fill the disk beyond their namespace's quota, here slightly more than four chunks. */
 class UploadQuotaTest {
 
     private static final Namespace SMALL = Namespace.of("small");
-    private static final Key KEY = Key.of(SMALL, new byte[] {1});
-    private static final Key OTHER = Key.of(SMALL, new byte[] {2});
+    private static final NamespacedKey KEY = NamespacedKey.of(SMALL, new byte[] {1});
+    private static final NamespacedKey OTHER = NamespacedKey.of(SMALL, new byte[] {2});
 
     @TempDir
     private Path directory;
 
-    private LocalStore service;
+    private StandaloneService service;
 
     @BeforeEach
     void open() {
         long quota = 4L * Value.CHUNK_LENGTH + 1_000;
-        service = LocalStore.open(directory.resolve("store"), Durability.OS, Map.of(SMALL, quota));
+        service = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of(SMALL, quota));
     }
 
     @AfterEach
@@ -57,12 +57,12 @@ class UploadQuotaTest {
         assertEquals(Reason.QUOTA_EXCEEDED, ((ServiceException) refusal).reason());
     }
 
-    private Upload upload(Key key) {
+    private Upload upload(NamespacedKey key) {
         return service.upload(key, Consistency.QUORUM);
     }
 
     @Test
-    void whatIsTooMuchIsRefusedAsItArrives() {
+    void chunksOverQuotaAreRejectedOnArrival() {
         try (Upload first = upload(KEY);
                 Upload second = upload(OTHER)) {
             add(first, 4);
@@ -73,7 +73,7 @@ class UploadQuotaTest {
     }
 
     @Test
-    void whatWasGivenUpLeavesItsSpace() {
+    void abandonedUploadReleasesItsQuota() {
         try (Upload broken = upload(KEY)) {
             add(broken, 4);
         }
@@ -92,7 +92,7 @@ class UploadQuotaTest {
     }
 
     @Test
-    void aValueMayTakeThePlaceOfAnother() {
+    void valueCanBeReplacedWithinTheQuota() {
         for (int i = 0; i < 20; i++) {
             try (Upload upload = upload(KEY)) {
                 add(upload, 4);
@@ -103,11 +103,11 @@ class UploadQuotaTest {
     }
 
     @Test
-    void whatIsAnnouncedIsJudgedBeforeItIsSent() {
+    void declaredLengthIsCheckedBeforeTheUpload() {
         long fits = 4L * Value.CHUNK_LENGTH;
         assertDoesNotThrow(() -> service.requireRoom(KEY, fits));
         ServiceException refusal = assertThrows(ServiceException.class, () -> service.requireRoom(KEY, fits + 1_000));
         assertEquals(Reason.QUOTA_EXCEEDED, refusal.reason());
-        assertDoesNotThrow(() -> service.requireRoom(Key.of(Namespace.DEFAULT, new byte[0]), 1L << 40));
+        assertDoesNotThrow(() -> service.requireRoom(NamespacedKey.of(Namespace.DEFAULT, new byte[0]), 1L << 40));
     }
 }

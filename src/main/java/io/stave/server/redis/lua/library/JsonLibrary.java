@@ -2,20 +2,20 @@ package io.stave.server.redis.lua.library;
 
 import static io.stave.server.redis.lua.Nil.NIL;
 
-import io.stave.server.redis.lua.Arguments;
-import io.stave.server.redis.lua.Function;
+import io.stave.server.redis.lua.LuaArguments;
+import io.stave.server.redis.lua.LuaFunction;
+import io.stave.server.redis.lua.LuaState;
 import io.stave.server.redis.lua.LuaString;
+import io.stave.server.redis.lua.LuaTable;
 import io.stave.server.redis.lua.Operators;
-import io.stave.server.redis.lua.Run;
-import io.stave.server.redis.lua.Table;
 import org.jspecify.annotations.Nullable;
 
-/** The library {@code cjson}. */
+/** The {@code cjson} library. */
 final class JsonLibrary {
 
     private static final int INSTANCE_BYTES = 2 << 10;
 
-    /** What {@code null} becomes. */
+    /** The Lua value of JSON {@code null}. */
     static final Object NULL = new Object() {
         @Override
         public String toString() {
@@ -23,7 +23,7 @@ final class JsonLibrary {
         }
     };
 
-    /** How a script wants JSON to be read and written. */
+    /** The encoding and decoding settings that a script can change. */
     static final class Options {
         int writeDepth = 1_000;
         int readDepth = 1_000;
@@ -41,77 +41,77 @@ final class JsonLibrary {
 
     /** The options of one instance of the library. */
     private interface Settings {
-        Options of(Run run);
+        Options of(LuaState run);
     }
 
     /** The global instance, which all scripts share; each run has its own options. */
-    static Table create() {
-        return create(run -> run.kept(Options.class, Options::new));
+    static LuaTable create() {
+        return create(run -> run.libraryState(Options.class, Options::new));
     }
 
-    private static Table create(Settings settings) {
-        Table library = new Table();
+    private static LuaTable create(Settings settings) {
+        LuaTable library = new LuaTable();
         library.set("null", NULL);
         library.set("_NAME", LuaString.of("cjson"));
         library.set("_VERSION", LuaString.of("2.1.0"));
-        Function.add(library, "encode", (run, with) -> {
+        LuaFunction.add(library, "encode", (run, with) -> {
             if (with.count() != 1) {
-                throw with.wrong(1, "expected 1 argument");
+                throw with.badArgument(1, "expected 1 argument");
             }
-            return Function.values(new JsonWriter(run, settings.of(run)).write(with.get(1)));
+            return LuaFunction.values(new JsonWriter(run, settings.of(run)).write(with.get(1)));
         });
-        Function.add(library, "decode", (run, with) -> {
+        LuaFunction.add(library, "decode", (run, with) -> {
             if (with.count() != 1) {
-                throw with.wrong(1, "expected 1 argument");
+                throw with.badArgument(1, "expected 1 argument");
             }
-            return Function.values(new JsonReader(run, settings.of(run), with.string(1)).read());
+            return LuaFunction.values(new JsonReader(run, settings.of(run), with.string(1)).read());
         });
-        Function.add(library, "new", (run, with) -> {
+        LuaFunction.add(library, "new", (run, with) -> {
             run.build(INSTANCE_BYTES);
             Options own = new Options();
-            return Function.values(create(unused -> own));
+            return LuaFunction.values(create(unused -> own));
         });
         addOptions(library, settings);
         return library;
     }
 
-    private static void addOptions(Table library, Settings settings) {
-        Function.add(library, "encode_max_depth", (run, with) -> {
+    private static void addOptions(LuaTable library, Settings settings) {
+        LuaFunction.add(library, "encode_max_depth", (run, with) -> {
             settings.of(run).writeDepth = positive(with, 1, settings.of(run).writeDepth);
-            return Function.values((double) settings.of(run).writeDepth);
+            return LuaFunction.values((double) settings.of(run).writeDepth);
         });
-        Function.add(library, "decode_max_depth", (run, with) -> {
+        LuaFunction.add(library, "decode_max_depth", (run, with) -> {
             settings.of(run).readDepth = positive(with, 1, settings.of(run).readDepth);
-            return Function.values((double) settings.of(run).readDepth);
+            return LuaFunction.values((double) settings.of(run).readDepth);
         });
-        Function.add(library, "encode_number_precision", (run, with) -> {
+        LuaFunction.add(library, "encode_number_precision", (run, with) -> {
             int digits = positive(with, 1, settings.of(run).digits);
             if (digits > 14) {
-                throw with.wrong(1, "expected integer between 1 and 14");
+                throw with.badArgument(1, "expected integer between 1 and 14");
             }
             settings.of(run).digits = digits;
-            return Function.values((double) digits);
+            return LuaFunction.values((double) digits);
         });
-        Function.add(library, "encode_keep_buffer", (run, with) -> {
+        LuaFunction.add(library, "encode_keep_buffer", (run, with) -> {
             settings.of(run).keepsBuffer = with.has(1) ? Operators.isTrue(with.get(1)) : settings.of(run).keepsBuffer;
-            return Function.values(settings.of(run).keepsBuffer);
+            return LuaFunction.values(settings.of(run).keepsBuffer);
         });
-        Function.add(library, "encode_invalid_numbers", (run, with) -> {
+        LuaFunction.add(library, "encode_invalid_numbers", (run, with) -> {
             if (with.has(1)) {
                 settings.of(run).writesInvalidAsNull =
                         with.get(1) instanceof LuaString text && text.toString().equals("null");
                 settings.of(run).writesInvalid = Boolean.TRUE.equals(with.get(1));
             }
-            return Function.values(
+            return LuaFunction.values(
                     settings.of(run).writesInvalidAsNull
                             ? LuaString.of("null")
                             : (Object) settings.of(run).writesInvalid);
         });
-        Function.add(library, "decode_invalid_numbers", (run, with) -> {
+        LuaFunction.add(library, "decode_invalid_numbers", (run, with) -> {
             settings.of(run).readsInvalid = with.has(1) ? Operators.isTrue(with.get(1)) : settings.of(run).readsInvalid;
-            return Function.values(settings.of(run).readsInvalid);
+            return LuaFunction.values(settings.of(run).readsInvalid);
         });
-        Function.add(library, "encode_sparse_array", (run, with) -> {
+        LuaFunction.add(library, "encode_sparse_array", (run, with) -> {
             settings.of(run).convertsSparse =
                     with.has(1) ? Operators.isTrue(with.get(1)) : settings.of(run).convertsSparse;
             settings.of(run).sparseRatio = with.integer(2, settings.of(run).sparseRatio);
@@ -124,16 +124,16 @@ final class JsonLibrary {
         });
     }
 
-    private static int positive(Arguments with, int index, int otherwise) {
+    private static int positive(LuaArguments with, int index, int otherwise) {
         int number = with.integer(index, otherwise);
         if (number < 1) {
-            throw with.wrong(index, "expected integer between 1 and 2147483647");
+            throw with.badArgument(index, "expected integer between 1 and 2147483647");
         }
         return number;
     }
 
-    /** The greatest key if all are whole numbers from 1 on, 0 for an empty table, -1 for any other. */
-    static int arrayLength(Run run, Table table, int @Nullable [] count) {
+    /** Returns the largest key if all keys are positive integers, 0 for an empty table, and -1 otherwise. */
+    static int arrayLength(LuaState run, LuaTable table, int @Nullable [] count) {
         double most = 0;
         int found = 0;
         for (Object[] next = BaseLibrary.next(run, table, NIL);

@@ -1,27 +1,27 @@
 package io.stave.server.redis.lua.library;
 
 import io.stave.server.redis.lua.LuaError;
+import io.stave.server.redis.lua.LuaNumbers;
+import io.stave.server.redis.lua.LuaState;
 import io.stave.server.redis.lua.LuaString;
-import io.stave.server.redis.lua.Numbers;
-import io.stave.server.redis.lua.Run;
-import io.stave.server.redis.lua.Table;
+import io.stave.server.redis.lua.LuaTable;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Reads JSON as values. */
+/** Decodes JSON into Lua values. */
 final class JsonReader {
 
-    private static final String SHORT = "\"\\/bfnrt";
-    private static final String MEANT = "\"\\/\b\f\n\r\t";
+    private static final String ESCAPE_LETTERS = "\"\\/bfnrt";
+    private static final String ESCAPE_VALUES = "\"\\/\b\f\n\r\t";
 
-    private final Run run;
+    private final LuaState run;
     private final JsonLibrary.Options options;
     private final LuaString text;
     private int at;
     private int depth;
 
-    JsonReader(Run run, JsonLibrary.Options options, LuaString text) {
+    JsonReader(LuaState run, JsonLibrary.Options options, LuaString text) {
         this.options = options;
         this.run = run;
         this.text = text;
@@ -38,7 +38,7 @@ final class JsonReader {
         return value;
     }
 
-    /** The next character that is no space, which is not taken; -1 at the end. */
+    /** Skips whitespace and returns the next character without consuming it, or -1 at the end. */
     private int peek() {
         while (at < text.length() && (text.at(at) == ' ' || text.at(at) >= '\t' && text.at(at) <= '\r')) {
             at++;
@@ -67,7 +67,7 @@ final class JsonReader {
     }
 
     private static boolean isNumber(int character) {
-        return Numbers.isDigit(character) || character == '-';
+        return LuaNumbers.isDigit(character) || character == '-';
     }
 
     private boolean isHere(String word) {
@@ -81,13 +81,13 @@ final class JsonReader {
 
     private Object value() {
         run.step();
-        run.build(Table.ENTRY_BYTES);
+        run.build(LuaTable.ENTRY_BYTES);
         int next = peek();
         if (next == '{' || next == '[') {
             if (++depth > options.readDepth) {
                 throw run.error("Found too many nested data structures (" + depth + ") at character " + at);
             }
-            Table table = next == '{' ? object() : array();
+            LuaTable table = next == '{' ? object() : array();
             depth--;
             return table;
         }
@@ -118,7 +118,7 @@ final class JsonReader {
                     case "inf", "infinity", "+inf" -> Double.POSITIVE_INFINITY;
                     case "-inf", "-infinity" -> Double.NEGATIVE_INFINITY;
                     case "nan", "-nan" -> Double.NaN;
-                    default -> Numbers.parse(written);
+                    default -> LuaNumbers.parse(written);
                 };
         boolean isStrict = written.matches("-?(0|[1-9][0-9]*)(\\.[0-9]+)?([eE][+-]?[0-9]+)?");
         if (number == null || !isStrict && !options.readsInvalid) {
@@ -128,8 +128,8 @@ final class JsonReader {
         return number;
     }
 
-    private Table array() {
-        Table table = new Table();
+    private LuaTable array() {
+        LuaTable table = new LuaTable();
         at++;
         if (peek() == ']') {
             at++;
@@ -148,8 +148,8 @@ final class JsonReader {
         }
     }
 
-    private Table object() {
-        Table table = new Table();
+    private LuaTable object() {
+        LuaTable table = new LuaTable();
         at++;
         if (peek() == '}') {
             at++;
@@ -183,7 +183,7 @@ final class JsonReader {
         }
         run.build(at - begin);
         if (at < text.length() && text.at(at) == '"') {
-            return text.part(begin, at++);
+            return text.substring(begin, at++);
         }
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         out.write(text.bytes(), begin, at - begin);
@@ -194,11 +194,11 @@ final class JsonReader {
                 continue;
             }
             int kind = at < text.length() ? text.at(at++) : -1;
-            int place = SHORT.indexOf(kind);
+            int place = ESCAPE_LETTERS.indexOf(kind);
             if (kind == 'u') {
                 out.writeBytes(Character.toString(character()).getBytes(StandardCharsets.UTF_8));
             } else if (place >= 0) {
-                out.write(MEANT.charAt(place));
+                out.write(ESCAPE_VALUES.charAt(place));
             } else {
                 throw run.error("Expected value but found invalid escape code at character " + (at - 1));
             }
@@ -211,7 +211,7 @@ final class JsonReader {
         return LuaString.of(out.toByteArray());
     }
 
-    /** A character that is written as a number, or as two. */
+    /** Decodes a Unicode escape, or a surrogate pair of two. */
     private int character() {
         int first = code();
         if (!Character.isHighSurrogate((char) first)) {
@@ -231,7 +231,7 @@ final class JsonReader {
     private int code() {
         Double code = at + 4 > text.length()
                 ? null
-                : Numbers.parse(text.part(at, at + 4).toString(), 16);
+                : LuaNumbers.parse(text.substring(at, at + 4).toString(), 16);
         if (code == null) {
             throw invalid();
         }

@@ -2,26 +2,26 @@ package io.stave.server.redis.lua.library;
 
 import static io.stave.server.redis.lua.Nil.NIL;
 
+import io.stave.server.redis.lua.LuaNumbers;
+import io.stave.server.redis.lua.LuaState;
 import io.stave.server.redis.lua.LuaString;
-import io.stave.server.redis.lua.Numbers;
+import io.stave.server.redis.lua.LuaTable;
 import io.stave.server.redis.lua.Operators;
-import io.stave.server.redis.lua.Run;
-import io.stave.server.redis.lua.Table;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** Writes values as JSON. */
+/** Encodes Lua values as JSON. */
 final class JsonWriter {
 
     private static final String ESCAPED = "\"\\/\b\f\n\r\t";
-    private static final String SHORT = "\"\\/bfnrt";
+    private static final String ESCAPE_LETTERS = "\"\\/bfnrt";
 
-    private final Run run;
+    private final LuaState run;
     private final JsonLibrary.Options options;
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private int depth;
 
-    JsonWriter(Run run, JsonLibrary.Options options) {
+    JsonWriter(LuaState run, JsonLibrary.Options options) {
         this.run = run;
         this.options = options;
     }
@@ -44,7 +44,7 @@ final class JsonWriter {
             number(number);
         } else if (value instanceof Boolean || value == NIL || value == JsonLibrary.NULL) {
             text(value instanceof Boolean ? value.toString() : "null");
-        } else if (value instanceof Table table) {
+        } else if (value instanceof LuaTable table) {
             if (++depth > options.writeDepth) {
                 throw run.error("Cannot serialise, excessive depth (" + depth + ")");
             }
@@ -69,17 +69,17 @@ final class JsonWriter {
 
     private void number(double number) {
         if (!Double.isNaN(number) && !Double.isInfinite(number)) {
-            text(Numbers.general(number, options.digits, false));
+            text(LuaNumbers.general(number, options.digits, false));
         } else if (options.writesInvalidAsNull) {
             text("null");
         } else if (options.writesInvalid) {
-            text(Numbers.special(number));
+            text(LuaNumbers.special(number));
         } else {
             throw run.error("Cannot serialise number: must not be NaN or Inf");
         }
     }
 
-    private void array(Table table, int length) {
+    private void array(LuaTable table, int length) {
         out.write('[');
         for (int i = 1; i <= length; i++) {
             if (i > 1) {
@@ -90,7 +90,7 @@ final class JsonWriter {
         out.write(']');
     }
 
-    private void object(Table table) {
+    private void object(LuaTable table) {
         char before = '{';
         for (Object[] next = BaseLibrary.next(run, table, NIL);
                 next[0] != NIL;
@@ -120,7 +120,7 @@ final class JsonWriter {
             int place = ESCAPED.indexOf(one);
             if (place >= 0) {
                 out.write('\\');
-                out.write(SHORT.charAt(place));
+                out.write(ESCAPE_LETTERS.charAt(place));
             } else if (one >= 0 && one < ' ' || one == 0x7F) {
                 out.writeBytes(String.format("\\u%04x", one).getBytes(StandardCharsets.US_ASCII));
             } else {

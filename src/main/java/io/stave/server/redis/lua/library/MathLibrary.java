@@ -1,19 +1,19 @@
 package io.stave.server.redis.lua.library;
 
-import io.stave.server.redis.lua.Arguments;
-import io.stave.server.redis.lua.Function;
-import io.stave.server.redis.lua.Run;
-import io.stave.server.redis.lua.Table;
+import io.stave.server.redis.lua.LuaArguments;
+import io.stave.server.redis.lua.LuaFunction;
+import io.stave.server.redis.lua.LuaState;
+import io.stave.server.redis.lua.LuaTable;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.DoubleUnaryOperator;
 
-/** The library {@code math}. */
+/** The {@code math} library. */
 final class MathLibrary {
 
     private MathLibrary() {}
 
-    static Table create() {
-        Table library = new Table();
+    static LuaTable create() {
+        LuaTable library = new LuaTable();
         library.set("pi", Math.PI);
         library.set("huge", Double.POSITIVE_INFINITY);
         add(library, "abs", Math::abs);
@@ -34,18 +34,20 @@ final class MathLibrary {
         add(library, "tanh", Math::tanh);
         add(library, "deg", Math::toDegrees);
         add(library, "rad", Math::toRadians);
-        Function.add(library, "atan2", (run, with) -> Function.values(Math.atan2(with.number(1), with.number(2))));
-        Function.add(library, "pow", (run, with) -> Function.values(Math.pow(with.number(1), with.number(2))));
-        Function.Body remainder = (run, with) -> Function.values(with.number(1) % with.number(2));
-        Function.add(library, "fmod", remainder);
-        Function.add(library, "mod", remainder);
-        Function.add(library, "modf", (run, with) -> {
+        LuaFunction.add(
+                library, "atan2", (run, with) -> LuaFunction.values(Math.atan2(with.number(1), with.number(2))));
+        LuaFunction.add(library, "pow", (run, with) -> LuaFunction.values(Math.pow(with.number(1), with.number(2))));
+        LuaFunction.Body remainder = (run, with) -> LuaFunction.values(with.number(1) % with.number(2));
+        LuaFunction.add(library, "fmod", remainder);
+        LuaFunction.add(library, "mod", remainder);
+        LuaFunction.add(library, "modf", (run, with) -> {
             double number = with.number(1);
             double whole = number < 0 ? Math.ceil(number) : Math.floor(number);
             return new Object[] {whole, Double.isInfinite(number) ? 0.0 : number - whole};
         });
-        Function.add(library, "ldexp", (run, with) -> Function.values(with.number(1) * Math.pow(2, with.integer(2))));
-        Function.add(library, "frexp", (run, with) -> {
+        LuaFunction.add(
+                library, "ldexp", (run, with) -> LuaFunction.values(with.number(1) * Math.pow(2, with.integer(2))));
+        LuaFunction.add(library, "frexp", (run, with) -> {
             double number = with.number(1);
             if (number == 0 || Double.isNaN(number) || Double.isInfinite(number)) {
                 return new Object[] {number, 0.0};
@@ -53,38 +55,38 @@ final class MathLibrary {
             int exponent = Math.getExponent(number) + 1;
             return new Object[] {number / Math.pow(2, exponent), (double) exponent};
         });
-        Function.add(library, "max", (run, with) -> {
+        LuaFunction.add(library, "max", (run, with) -> {
             double most = with.number(1);
             for (int i = 2; i <= with.count(); i++) {
                 most = with.number(i) > most ? with.number(i) : most;
             }
-            return Function.values(most);
+            return LuaFunction.values(most);
         });
-        Function.add(library, "min", (run, with) -> {
+        LuaFunction.add(library, "min", (run, with) -> {
             double least = with.number(1);
             for (int i = 2; i <= with.count(); i++) {
                 least = with.number(i) < least ? with.number(i) : least;
             }
-            return Function.values(least);
+            return LuaFunction.values(least);
         });
-        Function.add(library, "random", (run, with) -> Function.values(random(run, with)));
-        Function.add(library, "randomseed", (run, with) -> {
+        LuaFunction.add(library, "random", (run, with) -> LuaFunction.values(random(run, with)));
+        LuaFunction.add(library, "randomseed", (run, with) -> {
             generator(run).seed(with.integer(1));
-            return Function.NOTHING;
+            return LuaFunction.NO_VALUES;
         });
         return library;
     }
 
-    private static void add(Table library, String name, DoubleUnaryOperator function) {
-        Function.add(library, name, (run, with) -> Function.values(function.applyAsDouble(with.number(1))));
+    private static void add(LuaTable library, String name, DoubleUnaryOperator function) {
+        LuaFunction.add(library, name, (run, with) -> LuaFunction.values(function.applyAsDouble(with.number(1))));
     }
 
-    private static Generator generator(Run run) {
-        return run.kept(
+    private static Generator generator(LuaState run) {
+        return run.libraryState(
                 Generator.class, () -> new Generator(ThreadLocalRandom.current().nextInt()));
     }
 
-    private static double random(Run run, Arguments with) {
+    private static double random(LuaState run, LuaArguments with) {
         double random = generator(run).next();
         if (with.count() == 0) {
             return random;
@@ -95,12 +97,12 @@ final class MathLibrary {
         int least = with.count() == 1 ? 1 : with.integer(1);
         int most = with.integer(with.count());
         if (least > most) {
-            throw with.wrong(with.count(), "interval is empty");
+            throw with.badArgument(with.count(), "interval is empty");
         }
         return Math.floor(random * ((double) most - least + 1)) + least;
     }
 
-    /** The generator that Redis has: with the same seed the same numbers. */
+    /** Redis's random number generator, so that a given seed yields the same sequence. */
     static final class Generator {
         private static final long FACTOR = 0x5DEECE66DL;
         private static final long MASK = (1L << 48) - 1;

@@ -2,43 +2,43 @@ package io.stave.server.redis.lua.library;
 
 import static io.stave.server.redis.lua.Nil.NIL;
 
-import io.stave.server.redis.lua.Arguments;
-import io.stave.server.redis.lua.Function;
+import io.stave.server.redis.lua.LuaArguments;
+import io.stave.server.redis.lua.LuaFunction;
+import io.stave.server.redis.lua.LuaState;
 import io.stave.server.redis.lua.LuaString;
+import io.stave.server.redis.lua.LuaTable;
 import io.stave.server.redis.lua.Operators;
-import io.stave.server.redis.lua.Run;
-import io.stave.server.redis.lua.Table;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The library {@code cmsgpack}. */
+/** The {@code cmsgpack} library. */
 final class MessagePackLibrary {
 
-    /** Tables that lie deeper become nil, so that one that holds itself can be written. */
-    private static final int MOST_DEPTH = 16;
+    /** Tables nested more deeply are encoded as nil, so that cyclic tables can be packed. */
+    private static final int MAX_DEPTH = 16;
 
-    private static final int MOST_SHORT = 0xFFFF;
+    private static final int MAX_UINT16 = 0xFFFF;
 
     private MessagePackLibrary() {}
 
-    static Table create() {
-        Table library = new Table();
+    static LuaTable create() {
+        LuaTable library = new LuaTable();
         library.set("_NAME", LuaString.of("cmsgpack"));
         library.set("_VERSION", LuaString.of("lua-cmsgpack 0.4.0"));
-        Function.add(library, "pack", (run, with) -> {
+        LuaFunction.add(library, "pack", (run, with) -> {
             if (with.count() == 0) {
-                throw with.wrong(0, "MessagePack pack needs input.");
+                throw with.badArgument(0, "MessagePack pack needs input.");
             }
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             for (Object value : with.all()) {
                 write(run, value, 0, out);
             }
-            return Function.values(LuaString.of(out.toByteArray()));
+            return LuaFunction.values(LuaString.of(out.toByteArray()));
         });
-        Function.add(library, "unpack", (run, with) -> unpack(run, with, 0, 0));
-        Function.add(library, "unpack_one", (run, with) -> unpack(run, with, 1, with.integer(2, 0)));
-        Function.add(library, "unpack_limit", (run, with) -> unpack(run, with, with.integer(2), with.integer(3, 0)));
+        LuaFunction.add(library, "unpack", (run, with) -> unpack(run, with, 0, 0));
+        LuaFunction.add(library, "unpack_one", (run, with) -> unpack(run, with, 1, with.integer(2, 0)));
+        LuaFunction.add(library, "unpack_limit", (run, with) -> unpack(run, with, with.integer(2), with.integer(3, 0)));
         return library;
     }
 
@@ -49,7 +49,7 @@ final class MessagePackLibrary {
         }
     }
 
-    private static void write(Run run, Object value, int depth, ByteArrayOutputStream out) {
+    private static void write(LuaState run, Object value, int depth, ByteArrayOutputStream out) {
         run.step();
         run.build(Long.BYTES);
         if (value instanceof LuaString text) {
@@ -59,7 +59,7 @@ final class MessagePackLibrary {
             } else if (length <= 0xFF) {
                 number(0xD9, length, 1, out);
             } else {
-                number(length <= MOST_SHORT ? 0xDA : 0xDB, length, length <= MOST_SHORT ? 2 : 4, out);
+                number(length <= MAX_UINT16 ? 0xDA : 0xDB, length, length <= MAX_UINT16 ? 2 : 4, out);
             }
             run.build(2L * length);
             out.writeBytes(text.bytes());
@@ -67,7 +67,7 @@ final class MessagePackLibrary {
             out.write((Boolean) value ? 0xC3 : 0xC2);
         } else if (value instanceof Double number) {
             write(number, out);
-        } else if (value instanceof Table table && depth < MOST_DEPTH) {
+        } else if (value instanceof LuaTable table && depth < MAX_DEPTH) {
             write(run, table, depth, out);
         } else {
             out.write(0xC0);
@@ -87,7 +87,7 @@ final class MessagePackLibrary {
         if (whole >= -32 && whole <= 0x7F) {
             out.write((int) whole);
         } else if (whole >= 0) {
-            int size = whole <= 0xFF ? 0 : whole <= MOST_SHORT ? 1 : whole <= 0xFFFFFFFFL ? 2 : 3;
+            int size = whole <= 0xFF ? 0 : whole <= MAX_UINT16 ? 1 : whole <= 0xFFFFFFFFL ? 2 : 3;
             number(0xCC + size, whole, 1 << size, out);
         } else {
             int size = whole >= Byte.MIN_VALUE ? 0 : whole >= Short.MIN_VALUE ? 1 : whole >= Integer.MIN_VALUE ? 2 : 3;
@@ -95,14 +95,14 @@ final class MessagePackLibrary {
         }
     }
 
-    private static void write(Run run, Table table, int depth, ByteArrayOutputStream out) {
+    private static void write(LuaState run, LuaTable table, int depth, ByteArrayOutputStream out) {
         int[] count = {0};
         int length = JsonLibrary.arrayLength(run, table, count);
         if (length == count[0] && length >= 0) {
             if (length <= 15) {
                 out.write(0x90 | length);
             } else {
-                number(length <= MOST_SHORT ? 0xDC : 0xDD, length, length <= MOST_SHORT ? 2 : 4, out);
+                number(length <= MAX_UINT16 ? 0xDC : 0xDD, length, length <= MAX_UINT16 ? 2 : 4, out);
             }
             for (int i = 1; i <= length; i++) {
                 write(run, table.get(i), depth + 1, out);
@@ -118,7 +118,7 @@ final class MessagePackLibrary {
         if (entries <= 15) {
             out.write(0x80 | entries);
         } else {
-            number(entries <= MOST_SHORT ? 0xDE : 0xDF, entries, entries <= MOST_SHORT ? 2 : 4, out);
+            number(entries <= MAX_UINT16 ? 0xDE : 0xDF, entries, entries <= MAX_UINT16 ? 2 : 4, out);
         }
         for (Object[] next = BaseLibrary.next(run, table, NIL);
                 next[0] != NIL;
@@ -128,7 +128,7 @@ final class MessagePackLibrary {
         }
     }
 
-    private static Object[] unpack(Run run, Arguments with, int limit, int offset) {
+    private static Object[] unpack(LuaState run, LuaArguments with, int limit, int offset) {
         LuaString data = with.string(1);
         if (limit < 0 || offset < 0) {
             throw run.error(
@@ -148,14 +148,14 @@ final class MessagePackLibrary {
         return found.toArray();
     }
 
-    /** Reads values, one after the other. */
+    /** Decodes consecutive values. */
     private static final class Reader {
-        private final Run run;
+        private final LuaState run;
         private final LuaString data;
         private int at;
         private int depth;
 
-        Reader(Run run, LuaString data, int at) {
+        Reader(LuaState run, LuaString data, int at) {
             this.run = run;
             this.data = data;
             this.at = at;
@@ -180,12 +180,12 @@ final class MessagePackLibrary {
             need(length);
             run.build(length);
             at += (int) length;
-            return data.part(at - (int) length, at);
+            return data.substring(at - (int) length, at);
         }
 
         Object read() {
             run.step();
-            run.build(Table.ENTRY_BYTES);
+            run.build(LuaTable.ENTRY_BYTES);
             int kind = (int) number(1);
             if (kind < 0x80 || kind >= 0xE0) {
                 return (double) (byte) kind;
@@ -229,9 +229,9 @@ final class MessagePackLibrary {
             }
         }
 
-        private Table array(long length) {
+        private LuaTable array(long length) {
             enter();
-            Table table = new Table();
+            LuaTable table = new LuaTable();
             for (int i = 1; i <= length; i++) {
                 table.set(i, read());
             }
@@ -239,9 +239,9 @@ final class MessagePackLibrary {
             return table;
         }
 
-        private Table map(long length) {
+        private LuaTable map(long length) {
             enter();
-            Table table = new Table();
+            LuaTable table = new LuaTable();
             for (long i = 0; i < length; i++) {
                 Object key = Operators.key(run, read());
                 table.set(key, read());

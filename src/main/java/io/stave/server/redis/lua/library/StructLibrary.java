@@ -1,48 +1,48 @@
 package io.stave.server.redis.lua.library;
 
-import io.stave.server.redis.lua.Arguments;
-import io.stave.server.redis.lua.Function;
+import io.stave.server.redis.lua.LuaArguments;
+import io.stave.server.redis.lua.LuaFunction;
+import io.stave.server.redis.lua.LuaNumbers;
+import io.stave.server.redis.lua.LuaState;
 import io.stave.server.redis.lua.LuaString;
-import io.stave.server.redis.lua.Numbers;
-import io.stave.server.redis.lua.Run;
-import io.stave.server.redis.lua.Table;
+import io.stave.server.redis.lua.LuaTable;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The library {@code struct}: numbers and strings as C has them in memory. */
+/** The {@code struct} library, which packs and unpacks C-style binary data. */
 final class StructLibrary {
 
-    private static final int MOST_BYTES = 32;
-    private static final int LONGEST_ALIGNMENT = 8;
+    private static final int MAX_INTEGER_SIZE = 32;
+    private static final int DEFAULT_ALIGNMENT = 8;
 
-    private final Run run;
+    private final LuaState run;
     private final LuaString format;
     private int at;
     private boolean isBigEndian;
     private int alignment = 1;
 
-    private StructLibrary(Run run, LuaString format) {
+    private StructLibrary(LuaState run, LuaString format) {
         this.run = run;
         this.format = format;
     }
 
-    static Table create() {
-        Table library = new Table();
-        Function.add(library, "pack", (run, with) -> new StructLibrary(run, with.string(1)).pack(with));
-        Function.add(library, "unpack", (run, with) -> new StructLibrary(run, with.string(1)).unpack(with));
-        Function.add(library, "size", (run, with) -> {
+    static LuaTable create() {
+        LuaTable library = new LuaTable();
+        LuaFunction.add(library, "pack", (run, with) -> new StructLibrary(run, with.string(1)).pack(with));
+        LuaFunction.add(library, "unpack", (run, with) -> new StructLibrary(run, with.string(1)).unpack(with));
+        LuaFunction.add(library, "size", (run, with) -> {
             StructLibrary parts = new StructLibrary(run, with.string(1));
             long size = 0;
             while (parts.hasNext()) {
                 int kind = parts.format.at(parts.at++);
                 int length = parts.size(kind);
                 if (kind == 's' || kind == 'c' && length == 0) {
-                    throw with.wrong(1, kind == 's' ? "variable-length format" : "variable-size format");
+                    throw with.badArgument(1, kind == 's' ? "variable-length format" : "variable-size format");
                 }
                 size += parts.padding(size, kind, length) + length;
             }
-            return Function.values((double) size);
+            return LuaFunction.values((double) size);
         });
         return library;
     }
@@ -52,11 +52,11 @@ final class StructLibrary {
     }
 
     private int number(int otherwise) {
-        if (!hasNext() || !Numbers.isDigit(format.at(at))) {
+        if (!hasNext() || !LuaNumbers.isDigit(format.at(at))) {
             return otherwise;
         }
         long number = 0;
-        while (hasNext() && Numbers.isDigit(format.at(at))) {
+        while (hasNext() && LuaNumbers.isDigit(format.at(at))) {
             number = 10 * number + format.at(at++) - '0';
             if (number > Integer.MAX_VALUE) {
                 throw run.error("integral size overflow");
@@ -65,7 +65,7 @@ final class StructLibrary {
         return (int) number;
     }
 
-    /** How many bytes a part has, or what it says about the others. */
+    /** Returns the size of a format item. Applies byte order and alignment options, which have size 0. */
     private int size(int kind) {
         switch (kind) {
             case 'b', 'B', 'x' -> {
@@ -82,8 +82,8 @@ final class StructLibrary {
             }
             case 'i', 'I' -> {
                 int size = number(4);
-                if (size > MOST_BYTES) {
-                    throw run.error("integral size " + size + " is larger than limit of " + MOST_BYTES);
+                if (size > MAX_INTEGER_SIZE) {
+                    throw run.error("integral size " + size + " is larger than limit of " + MAX_INTEGER_SIZE);
                 }
                 return size;
             }
@@ -96,7 +96,7 @@ final class StructLibrary {
             case '>' -> isBigEndian = true;
             case '<' -> isBigEndian = false;
             case '!' -> {
-                alignment = number(LONGEST_ALIGNMENT);
+                alignment = number(DEFAULT_ALIGNMENT);
                 if (alignment == 0 || (alignment & alignment - 1) != 0) {
                     throw run.error("alignment is not a power of 2");
                 }
@@ -114,7 +114,7 @@ final class StructLibrary {
         return (int) (unit - (place & unit - 1) & unit - 1);
     }
 
-    private Object[] pack(Arguments with) {
+    private Object[] pack(LuaArguments with) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         int argument = 2;
         while (hasNext()) {
@@ -131,7 +131,7 @@ final class StructLibrary {
                     LuaString text = with.string(argument++);
                     int length = size == 0 ? text.length() : size;
                     if (text.length() < length) {
-                        throw with.wrong(argument - 1, "string too short");
+                        throw with.badArgument(argument - 1, "string too short");
                     }
                     run.build(2L * length);
                     out.write(text.bytes(), 0, length);
@@ -142,7 +142,7 @@ final class StructLibrary {
                 default -> {}
             }
         }
-        return Function.values(LuaString.of(out.toByteArray()));
+        return LuaFunction.values(LuaString.of(out.toByteArray()));
     }
 
     private static long whole(double number) {
@@ -156,11 +156,11 @@ final class StructLibrary {
         }
     }
 
-    private Object[] unpack(Arguments with) {
+    private Object[] unpack(LuaArguments with) {
         LuaString data = with.string(2);
         int place = with.integer(3, 1) - 1;
         if (place < 0) {
-            throw with.wrong(3, "offset must be 1 or greater");
+            throw with.badArgument(3, "offset must be 1 or greater");
         }
         List<Object> found = new ArrayList<>();
         while (hasNext()) {
@@ -168,9 +168,9 @@ final class StructLibrary {
             int size = size(kind);
             place += padding(place, kind, size);
             if ((long) place + size > data.length()) {
-                throw with.wrong(2, "data string too short");
+                throw with.badArgument(2, "data string too short");
             }
-            run.build(Table.ENTRY_BYTES);
+            run.build(LuaTable.ENTRY_BYTES);
             switch (kind) {
                 case 'b', 'h', 'l', 'i' -> found.add((double) read(data, place, size, true));
                 case 'B', 'H', 'L', 'T', 'I' -> found.add(unsigned(read(data, place, size, false)));
@@ -184,11 +184,11 @@ final class StructLibrary {
                         found.remove(found.size() - 1);
                         size = length.intValue();
                         if (size < 0 || (long) place + size > data.length()) {
-                            throw with.wrong(2, "data string too short");
+                            throw with.badArgument(2, "data string too short");
                         }
                     }
                     run.build(size);
-                    found.add(data.part(place, place + size));
+                    found.add(data.substring(place, place + size));
                 }
                 case 's' -> {
                     int end = place;
@@ -196,10 +196,10 @@ final class StructLibrary {
                         end++;
                     }
                     if (end == data.length()) {
-                        throw with.wrong(2, "unfinished string in data");
+                        throw with.badArgument(2, "unfinished string in data");
                     }
                     run.build(end - place);
-                    found.add(data.part(place, end));
+                    found.add(data.substring(place, end));
                     size = end - place + 1;
                 }
                 default -> {}

@@ -2,76 +2,76 @@ package io.stave.server.redis.lua.library;
 
 import static io.stave.server.redis.lua.Nil.NIL;
 
-import io.stave.server.redis.lua.Arguments;
-import io.stave.server.redis.lua.Function;
+import io.stave.server.redis.lua.LuaArguments;
+import io.stave.server.redis.lua.LuaFunction;
+import io.stave.server.redis.lua.LuaState;
 import io.stave.server.redis.lua.LuaString;
+import io.stave.server.redis.lua.LuaTable;
 import io.stave.server.redis.lua.Operators;
-import io.stave.server.redis.lua.Run;
-import io.stave.server.redis.lua.Table;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 
-/** The library {@code table}. */
+/** The {@code table} library. */
 final class TableLibrary {
 
     private TableLibrary() {}
 
-    static Table create() {
-        Table library = new Table();
-        Function.add(
+    static LuaTable create() {
+        LuaTable library = new LuaTable();
+        LuaFunction.add(
                 library,
                 "getn",
-                (run, with) -> Function.values((double) with.table(1).length()));
-        Function.add(library, "setn", (run, with) -> {
+                (run, with) -> LuaFunction.values((double) with.table(1).length()));
+        LuaFunction.add(library, "setn", (run, with) -> {
             throw run.error("'setn' is obsolete");
         });
-        Function.add(library, "maxn", (run, with) -> {
+        LuaFunction.add(library, "maxn", (run, with) -> {
             double most = 0;
             Object[] next = BaseLibrary.next(run, with.table(1), NIL);
             while (next[0] != NIL) {
                 most = next[0] instanceof Double number ? Math.max(most, number) : most;
                 next = BaseLibrary.next(run, with.table(1), next[0]);
             }
-            return Function.values(most);
+            return LuaFunction.values(most);
         });
-        Function.add(library, "insert", TableLibrary::insert);
-        Function.add(library, "remove", TableLibrary::remove);
-        Function.add(library, "concat", TableLibrary::concat);
-        Function.add(library, "sort", (run, with) -> {
+        LuaFunction.add(library, "insert", TableLibrary::insert);
+        LuaFunction.add(library, "remove", TableLibrary::remove);
+        LuaFunction.add(library, "concat", TableLibrary::concat);
+        LuaFunction.add(library, "sort", (run, with) -> {
             Object less = with.has(2) ? with.function(2) : NIL;
             with.table(1).reorder(values -> sort(run, values, less));
-            return Function.NOTHING;
+            return LuaFunction.NO_VALUES;
         });
-        Function.add(library, "foreach", (run, with) -> {
+        LuaFunction.add(library, "foreach", (run, with) -> {
             Object[] next = BaseLibrary.next(run, with.table(1), NIL);
             while (next[0] != NIL) {
                 Object[] found = run.call(with.function(2), next[0], next[1]);
                 if (Operators.first(found) != NIL) {
-                    return Function.values(found[0]);
+                    return LuaFunction.values(found[0]);
                 }
                 next = BaseLibrary.next(run, with.table(1), next[0]);
             }
-            return Function.NOTHING;
+            return LuaFunction.NO_VALUES;
         });
-        Function.add(library, "foreachi", (run, with) -> {
+        LuaFunction.add(library, "foreachi", (run, with) -> {
             for (int i = 1; i <= with.table(1).length(); i++) {
                 Object[] found =
                         run.call(with.function(2), (double) i, with.table(1).get(i));
                 if (Operators.first(found) != NIL) {
-                    return Function.values(found[0]);
+                    return LuaFunction.values(found[0]);
                 }
             }
-            return Function.NOTHING;
+            return LuaFunction.NO_VALUES;
         });
         return library;
     }
 
-    private static Object[] insert(Run run, Arguments with) {
-        Table table = with.table(1);
+    private static Object[] insert(LuaState run, LuaArguments with) {
+        LuaTable table = with.table(1);
         int end = table.length() + 1;
         if (with.count() == 2) {
             Operators.set(run, table, (double) end, with.get(2));
-            return Function.NOTHING;
+            return LuaFunction.NO_VALUES;
         }
         if (with.count() != 3) {
             throw run.error("wrong number of arguments to 'insert'");
@@ -82,15 +82,15 @@ final class TableLibrary {
             Operators.set(run, table, (double) i, table.get(i - 1));
         }
         Operators.set(run, table, (double) place, with.get(3));
-        return Function.NOTHING;
+        return LuaFunction.NO_VALUES;
     }
 
-    private static Object[] remove(Run run, Arguments with) {
-        Table table = with.table(1);
+    private static Object[] remove(LuaState run, LuaArguments with) {
+        LuaTable table = with.table(1);
         int end = table.length();
         int place = with.integer(2, end);
         if (place < 1 || place > end) {
-            return Function.NOTHING;
+            return LuaFunction.NO_VALUES;
         }
         Object removed = table.get(place);
         for (int i = place; i < end; i++) {
@@ -98,11 +98,11 @@ final class TableLibrary {
             Operators.set(run, table, (double) i, table.get(i + 1));
         }
         Operators.set(run, table, (double) end, NIL);
-        return Function.values(removed);
+        return LuaFunction.values(removed);
     }
 
-    private static Object[] concat(Run run, Arguments with) {
-        Table table = with.table(1);
+    private static Object[] concat(LuaState run, LuaArguments with) {
+        LuaTable table = with.table(1);
         byte[] between = with.has(2) ? with.string(2).bytes() : new byte[0];
         int from = with.integer(3, 1);
         int to = with.integer(4, table.length());
@@ -120,12 +120,12 @@ final class TableLibrary {
                 joined.writeBytes(between);
             }
         }
-        return Function.values(LuaString.of(joined.toByteArray()));
+        return LuaFunction.values(LuaString.of(joined.toByteArray()));
     }
 
-    /** Sorts by halves; a wrong order function gives a wrong order, and no more. */
-    private static void sort(Run run, Object[] values, Object less) {
-        run.build((long) values.length * Table.ENTRY_BYTES);
+    /** Merge sort. An inconsistent comparator yields an unspecified order but no error. */
+    private static void sort(LuaState run, Object[] values, Object less) {
+        run.build((long) values.length * LuaTable.ENTRY_BYTES);
         Object[] scratch = values.clone();
         // The comparator may remove values from the table, which leaves these arrays as their only holders.
         run.hold(values);
@@ -133,7 +133,7 @@ final class TableLibrary {
         sort(run, scratch, values, 0, values.length, less);
     }
 
-    private static void sort(Run run, Object[] from, Object[] to, int first, int end, Object less) {
+    private static void sort(LuaState run, Object[] from, Object[] to, int first, int end, Object less) {
         if (end - first < 2) {
             return;
         }
@@ -149,11 +149,11 @@ final class TableLibrary {
         }
     }
 
-    private static boolean isLess(Run run, Object a, Object b, Object less) {
+    private static boolean isLess(LuaState run, Object a, Object b, Object less) {
         return less == NIL ? Operators.isLess(run, a, b) : Operators.isTrue(Operators.first(run.call(less, a, b)));
     }
 
-    /** Values without those at the end that are nil. */
+    /** Returns the values without trailing nils. */
     static Object[] trimmed(Object[] values) {
         int count = values.length;
         while (count > 0 && values[count - 1] == NIL) {

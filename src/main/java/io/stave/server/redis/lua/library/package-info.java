@@ -1,4 +1,4 @@
-/** What scripts find among their global variables: the libraries of Lua 5.1, and those that Redis adds. */
+/** The libraries available to scripts: those of Lua 5.1, and those that Redis adds. */
 @NullMarked
 package io.stave.server.redis.lua.library;
 

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.stave.server.redis.lua.LuaState;
 import io.stave.server.redis.lua.LuaString;
+import io.stave.server.redis.lua.LuaTable;
 import io.stave.server.redis.lua.Operators;
-import io.stave.server.redis.lua.Run;
 import io.stave.server.redis.lua.Script;
 import io.stave.server.redis.lua.StoppedException;
-import io.stave.server.redis.lua.Table;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 
-/** Scripts mean here what they mean to Lua 5.1, and none takes more than it may. */
+/** Tests that the interpreter matches Lua 5.1 and enforces its resource limits. */
 class LuaTest {
 
     /** What a value looks like once a piece of code was run under pcall. */
@@ -36,7 +36,7 @@ class LuaTest {
             return (table.concat(x, ' ', 1, n):gsub('\\n', '\\\\n'))
             """;
 
-    private static final class TestBudget implements Run.Budget {
+    private static final class TestBudget implements LuaState.Budget {
         private final long most;
         private final AtomicLong taken = new AtomicLong();
 
@@ -45,7 +45,7 @@ class LuaTest {
         }
 
         @Override
-        public long most() {
+        public long limit() {
             return most;
         }
 
@@ -61,8 +61,8 @@ class LuaTest {
         }
     }
 
-    private static String run(String script, Table globals, long millis, TestBudget budget) {
-        Run run = new Run(globals, millis, budget);
+    private static String run(String script, LuaTable globals, long millis, TestBudget budget) {
+        LuaState run = new LuaState(globals, millis, budget);
         CompletableFuture<String> result = new CompletableFuture<>();
         Thread thread = new Thread(
                 null,
@@ -78,7 +78,7 @@ class LuaTest {
                     }
                 },
                 "script",
-                Run.STACK_BYTES);
+                LuaState.STACK_BYTES);
         thread.start();
         try {
             return result.join();
@@ -92,14 +92,14 @@ class LuaTest {
     }
 
     @Test
-    void codeDoesAsInLua51() throws IOException {
+    void semanticsMatchLua51() throws IOException {
         List<Executable> checks = new ArrayList<>();
         try (InputStream file = LuaTest.class.getResourceAsStream("expressions.txt")) {
             String[] lines = new String(file.readAllBytes(), StandardCharsets.ISO_8859_1).split("\n");
             for (int i = 1; i < lines.length; i += 2) {
                 String code = lines[i];
                 String expected = lines[i + 1].substring(" => ".length());
-                Table globals = BaseLibrary.globals();
+                LuaTable globals = BaseLibrary.globals();
                 globals.set("code", LuaString.of(code.getBytes(StandardCharsets.ISO_8859_1)));
                 checks.add(() -> assertEquals(
                         expected,
@@ -121,7 +121,7 @@ class LuaTest {
     }
 
     @Test
-    void noScriptGoesOnForEver() {
+    void infiniteLoopsAreStopped() {
         for (String script : List.of(
                 "while true do end",
                 "repeat until false",
@@ -139,13 +139,13 @@ class LuaTest {
     }
 
     @Test
-    void aFewStepsWithLargeValuesDoNotPassTheTimeLimit() {
+    void fewExpensiveStepsStillHitTheTimeLimit() {
         assertTrue(stopped("for i = 1, 20 do local s = ('x'):rep(1e5) end", 0, 64 << 20)
                 .contains("took longer"));
     }
 
     @Test
-    void noScriptFillsTheMemory() {
+    void memoryLimitIsEnforced() {
         for (String script : List.of(
                 "local s = 'x' while true do s = s .. s end",
                 "return ('x'):rep(1e9)",
@@ -255,7 +255,7 @@ class LuaTest {
     }
 
     @Test
-    void nothingIsLeftOfCoroutinesThatWereNotEnded() throws InterruptedException {
+    void unfinishedCoroutinesAreCleanedUp() throws InterruptedException {
         assertEquals("1", run("return coroutine.wrap(function() coroutine.yield(1) end)()"));
         assertTrue(run("""
                 local t = {}

@@ -1,0 +1,87 @@
+package io.stave.compare.work;
+
+import io.stave.compare.peer.LimitPeer;
+import io.stave.compare.peer.Mode;
+import io.stave.compare.peer.Peer;
+import io.stave.compare.peer.Store;
+import io.stave.compare.peer.WriteMethod;
+import java.util.List;
+
+/**
+ * A workload in which one thread puts every key once into an empty store. Timing ends when all puts are acknowledged;
+ * remaining background work and the close are reported separately.
+ */
+final class LoadWorkload implements Workload {
+    private final boolean sorted;
+
+    LoadWorkload(boolean sorted) {
+        this.sorted = sorted;
+    }
+
+    @Override
+    public String name() {
+        return sorted ? "load-sorted" : Workloads.LOAD;
+    }
+
+    @Override
+    public String title() {
+        return sorted ? "Load, keys in order" : "Load, keys in random order";
+    }
+
+    @Override
+    public Needs needs() {
+        return Needs.EMPTY;
+    }
+
+    @Override
+    public boolean hasLimit() {
+        return !sorted;
+    }
+
+    @Override
+    public List<WriteMethod> ways(Peer peer) {
+        return sorted ? List.of(peer.ways().get(0)) : peer.ways();
+    }
+
+    @Override
+    public Results run(Context context) throws Exception {
+        if (context.peer() instanceof LimitPeer) {
+            return WriteLimits.sequential(context);
+        }
+        WarmUp.puts(context, sorted);
+        Results figures = new Results();
+        Values values = context.values();
+        Keys keys = new Keys(sorted);
+        long written = ProcessStats.writtenBytes();
+        Store store = context.open(Mode.UNFORCED, false);
+        try {
+            long start = System.nanoTime();
+            put(store.bulk(context.way(), sorted), keys, values, context.keyCount());
+            long acknowledged = System.nanoTime();
+            store.settle();
+            figures.rate(context.keyCount(), acknowledged - start)
+                    .set("settleSeconds", (System.nanoTime() - acknowledged) / 1e9);
+            Check.sample(store, keys, values, context.keyCount(), context.seed());
+            ProcessStats.memory(figures);
+            figures.setAll(store.figures());
+        } finally {
+            long closing = System.nanoTime();
+            store.close();
+            figures.set("closeSeconds", (System.nanoTime() - closing) / 1e9);
+        }
+        return figures.set("writeAmplification", (ProcessStats.writtenBytes() - written) / context.liveBytes())
+                .set("diskBytes", Disk.bytes(context.directory()))
+                .set("liveBytes", context.liveBytes());
+    }
+
+    private static void put(Store.Bulk bulk, Keys keys, Values values, long count) throws Exception {
+        byte[] key = new byte[Keys.BYTES];
+        byte[] value = new byte[values.length()];
+        for (long number = 0; number < count; number++) {
+            keys.fill(key, number);
+            values.fill(value, number, 0);
+            bulk.put(key, value);
+        }
+        bulk.finish();
+    }
+}

@@ -1,0 +1,50 @@
+package io.stave.compare.work;
+
+import java.util.Map;
+import java.util.TreeMap;
+import org.HdrHistogram.Histogram;
+
+/** The named results of a workload. Times are in seconds unless the name says otherwise. */
+public final class Results {
+    /** Operations per second, the metric used for ratios. */
+    public static final String RATE = "opsPerSecond";
+
+    private static final double NANOS = 1e9;
+    private static final double MICROS = 1e3;
+
+    private final Map<String, Double> byName = new TreeMap<>();
+
+    /** Sets one result. */
+    public Results set(String name, double value) {
+        byName.put(name, value);
+        return this;
+    }
+
+    /** Sets several results. */
+    public Results setAll(Map<String, Double> figures) {
+        byName.putAll(figures);
+        return this;
+    }
+
+    /** Sets the rate from an operation count and a duration. */
+    public Results rate(long operations, long nanos) {
+        return set(RATE, operations * NANOS / nanos).set("operations", operations);
+    }
+
+    /** Sets latency quantiles in microseconds from a histogram of nanoseconds, unless it is empty. */
+    public Results latency(String prefix, Histogram histogram) {
+        if (histogram.getTotalCount() > 0) {
+            set(prefix + "P50Micros", histogram.getValueAtPercentile(50) / MICROS);
+            set(prefix + "P99Micros", histogram.getValueAtPercentile(99) / MICROS);
+            set(prefix + "P999Micros", histogram.getValueAtPercentile(99.9) / MICROS);
+            set(prefix + "MaxMicros", histogram.getMaxValue() / MICROS);
+            set(prefix + "Count", histogram.getTotalCount());
+        }
+        return this;
+    }
+
+    /** {@return all results} */
+    public Map<String, Double> all() {
+        return byName;
+    }
+}

@@ -1,0 +1,68 @@
+package io.stave.compare.work;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NoSuchElementException;
+
+/** The registry of all workloads, in execution order. Those that modify the store heavily come last. */
+public final class Workloads {
+    /** The workload that creates the loaded store for the others. */
+    public static final String LOAD = "load";
+
+    private static final List<Workload> ALL = all0();
+
+    private Workloads() {}
+
+    private static List<Workload> all0() {
+        List<Workload> works = new ArrayList<>();
+        works.add(new LoadWorkload(true));
+        for (int threads : new int[] {1, 16, 64, 256}) {
+            works.add(new DurableWorkload(threads));
+        }
+        works.add(new PipelinedWorkload());
+        works.add(new LoadWorkload(false));
+        works.add(new ReopenWorkload(ReopenWorkload.After.CLEAN_CLOSE));
+
+        works.add(new ReopenWorkload(ReopenWorkload.After.LOST_HINTS));
+        for (GetWorkload.Choice choice : GetWorkload.Choice.values()) {
+            works.add(new GetWorkload(choice, 1));
+            works.add(new GetWorkload(choice, 2));
+        }
+        works.add(new RangeWorkload(false));
+        works.add(new RangeWorkload(true));
+        for (YcsbWorkload.Letter letter : new YcsbWorkload.Letter[] {
+            YcsbWorkload.Letter.C,
+            YcsbWorkload.Letter.B,
+            YcsbWorkload.Letter.D,
+            YcsbWorkload.Letter.A,
+            YcsbWorkload.Letter.F
+        }) {
+            works.add(new YcsbWorkload(letter));
+        }
+        works.add(new OverwriteWorkload());
+        works.add(new MergeWorkload());
+        works.add(new ReopenWorkload(ReopenWorkload.After.KILL));
+        return List.copyOf(works);
+    }
+
+    /** {@return all workloads, in order} */
+    public static List<Workload> all() {
+        return ALL;
+    }
+
+    /** {@return the workload with that name, including the one that gets killed} */
+    public static Workload named(String name) {
+        Workload doomed = new KilledWorkload();
+        if (doomed.name().equals(name)) {
+            return doomed;
+        }
+        return ALL.stream()
+                .filter(work -> work.name().equals(name))
+                .findFirst()
+                .orElseThrow(() -> new NoSuchElementException("no work " + name));
+    }
+
+    static String threads(int threads) {
+        return threads == 1 ? "1 thread" : threads + " threads";
+    }
+}

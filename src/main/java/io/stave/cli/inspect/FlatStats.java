@@ -1,0 +1,90 @@
+package io.stave.cli.inspect;
+
+import io.stave.SegmentStats;
+import io.stave.Stats;
+import io.stave.cli.common.Json;
+import java.io.IOException;
+import java.lang.reflect.RecordComponent;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Produces a store's statistics as a flat map with the names used in the STATS file, either from that file or from a
+ * {@link Stats} record.
+ */
+public final class FlatStats {
+
+    private static final String HEADER_LINE = "stave-stats 1";
+    private static final String TRAILER_LINE = "end";
+
+    private FlatStats() {}
+
+    /** Reads the STATS file. Returns null if it is missing or incomplete. */
+    public static @Nullable Map<String, Object> read(Path store) throws IOException {
+        List<String> lines;
+        try {
+            lines = Files.readAllLines(store.resolve("STATS"));
+        } catch (NoSuchFileException e) {
+            return null;
+        }
+        if (lines.isEmpty()
+                || !lines.get(0).equals(HEADER_LINE)
+                || !lines.get(lines.size() - 1).equals(TRAILER_LINE)) {
+            return null;
+        }
+        Map<String, Object> figures = new LinkedHashMap<>();
+        for (String line : lines.subList(1, lines.size() - 1)) {
+            int space = line.indexOf(' ');
+            if (space > 0) {
+                figures.put(line.substring(0, space), value(line.substring(space + 1)));
+            }
+        }
+        return figures;
+    }
+
+    private static Object value(String text) {
+        if (text.equals("true") || text.equals("false")) {
+            return Boolean.valueOf(text);
+        }
+        try {
+            return text.contains(".") ? (Object) Double.valueOf(text) : (Object) Long.valueOf(text);
+        } catch (NumberFormatException e) {
+            return text;
+        }
+    }
+
+    /** Flattens a {@link Stats} record. */
+    static Map<String, Object> of(Stats stats) {
+        Map<String, Object> figures = new LinkedHashMap<>();
+        add("", stats, figures);
+        return figures;
+    }
+
+    private static void add(String prefix, Record record, Map<String, Object> figures) {
+        for (RecordComponent component : record.getClass().getRecordComponents()) {
+            String name = prefix + component.getName();
+            Object value = Json.component(component, record);
+            if (value instanceof Record inner) {
+                add(name + '.', inner, figures);
+            } else if (value instanceof List<?> list) {
+                figures.put(name + ".count", list.size());
+                for (Object element : list) {
+                    if (element instanceof SegmentStats segment) {
+                        add(name + '.' + segment.fileName() + '.', segment, figures);
+                    }
+                }
+            } else {
+                figures.put(name, plain(value));
+            }
+        }
+    }
+
+    private static Object plain(@Nullable Object value) {
+        return value instanceof Number || value instanceof Boolean ? value : String.valueOf(value);
+    }
+}

@@ -1,0 +1,153 @@
+package io.stave.engine;
+
+import io.stave.BlobReader;
+import io.stave.Entry;
+import io.stave.Range;
+import io.stave.StaveReader;
+import io.stave.ValueReader;
+import io.stave.engine.common.EventDispatcher;
+import io.stave.engine.common.KeyBytes;
+import io.stave.engine.range.LiveKeys;
+import io.stave.engine.range.RangeSource;
+import io.stave.engine.range.SortedKeys;
+import io.stave.engine.range.StoreRange;
+import io.stave.engine.range.Timeline;
+import io.stave.engine.read.ReadPath;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The read methods shared by writable and read-only stores. They validate the key, delegate to {@link ReadPath}, and
+ * report slow operations.
+ */
+abstract class AbstractStoreReader implements StaveReader {
+
+    private final ReadPath reads;
+    private final EventDispatcher events;
+    private final LiveKeys keys;
+
+    AbstractStoreReader(ReadPath reads, EventDispatcher events, Timeline timeline) {
+        this.reads = reads;
+        this.events = events;
+        this.keys = new LiveKeys(reads, events, timeline);
+    }
+
+    @Override
+    public final byte @Nullable [] get(byte[] key) {
+        return get(KeyBytes.of(key));
+    }
+
+    @Override
+    public final @Nullable ByteBuffer get(ByteBuffer key) {
+        byte[] value = get(KeyBytes.of(key));
+        return value == null ? null : ByteBuffer.wrap(value);
+    }
+
+    private byte @Nullable [] get(KeyBytes key) {
+        Object begun = events.beginOperation();
+        if (begun == null) {
+            return reads.get(key);
+        }
+        try {
+            return reads.get(key);
+        } finally {
+            events.ended(begun, "get");
+        }
+    }
+
+    @Override
+    public final @Nullable BlobReader openReader(byte[] key) {
+        Object begun = events.beginOperation();
+        try {
+            return reads.openReader(KeyBytes.of(key));
+        } finally {
+            events.ended(begun, "openReader");
+        }
+    }
+
+    @Override
+    public final @Nullable Entry getEntry(byte[] key) {
+        return getEntry(KeyBytes.of(key));
+    }
+
+    @Override
+    public final @Nullable Entry getEntry(ByteBuffer key) {
+        return getEntry(KeyBytes.of(key));
+    }
+
+    private @Nullable Entry getEntry(KeyBytes key) {
+        Object begun = events.beginOperation();
+        try {
+            return reads.getEntry(key);
+        } finally {
+            events.ended(begun, "getEntry");
+        }
+    }
+
+    @Override
+    public final <R extends @Nullable Object> @Nullable R read(byte[] key, ValueReader<R> reader) {
+        return read(KeyBytes.of(key), reader);
+    }
+
+    @Override
+    public final <R extends @Nullable Object> @Nullable R read(ByteBuffer key, ValueReader<R> reader) {
+        return read(KeyBytes.of(key), reader);
+    }
+
+    private <R extends @Nullable Object> @Nullable R read(KeyBytes key, ValueReader<R> reader) {
+        Object begun = events.beginOperation();
+        try {
+            return reads.read(key, reader);
+        } finally {
+            events.ended(begun, "read");
+        }
+    }
+
+    @Override
+    public final boolean contains(byte[] key) {
+        return contains(KeyBytes.of(key));
+    }
+
+    @Override
+    public final boolean contains(ByteBuffer key) {
+        return contains(KeyBytes.of(key));
+    }
+
+    private boolean contains(KeyBytes key) {
+        Object begun = events.beginOperation();
+        try {
+            return reads.contains(key);
+        } finally {
+            events.ended(begun, "contains");
+        }
+    }
+
+    @Override
+    public final Range range(byte @Nullable [] from, byte @Nullable [] to) {
+        Range range = StoreRange.between(this::keys, from, to);
+        keys.ensureOpen();
+        return range;
+    }
+
+    @Override
+    public final Range prefix(byte[] prefix) {
+        Range range = StoreRange.of(this::keys, prefix);
+        keys.ensureOpen();
+        return range;
+    }
+
+    /** The store's ordered key index, which snapshots share. */
+    final SortedKeys sortedKeys() {
+        return keys.sorted();
+    }
+
+    /** Closes the files used by range cursors. Called when the store closes. */
+    final void closeRanges() {
+        keys.end();
+    }
+
+    private RangeSource keys() {
+        keys.ensureOpen();
+        return keys;
+    }
+}

@@ -1,0 +1,196 @@
+package io.stave.server.backup;
+
+import io.stave.server.backup.BackupException.Reason;
+import io.stave.server.backup.BackupTarget.Item;
+import java.lang.System.Logger;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/**
+ * Deletes expired backups and unreferenced files. {@link Repository} explains why this is safe.
+ *
+ * <p>The order of the listings matters. Files come first, so that later uploads are not considered. Running backups
+ * come before complete ones, so that a backup that completes in between appears in at least one of the two.
+ */
+final class BackupGarbageCollector {
+
+    private static final Logger LOG = System.getLogger("io.stave");
+
+    /** A manifest without its file list. Thousands of full manifests would not fit in memory. */
+    private record Found(Backup withoutFiles, boolean whole) {}
+
+    private final Repository repository;
+    private final BackupTarget target;
+    private final boolean full;
+    private final Set<String> needed = ConcurrentHashMap.newKeySet();
+    private final Map<String, Found> backups = new ConcurrentHashMap<>();
+
+    /** {@code full} means that the target accepts no writes and space is needed immediately. */
+    BackupGarbageCollector(Repository repository, BackupTarget target, boolean full) {
+        this.repository = repository;
+        this.target = target;
+        this.full = full;
+    }
+
+    void run() {
+        List<Item> files = target.list(Repository.FILES);
+        Map<String, List<Item>> there = repository.undamaged(files);
+        target.list(Repository.RUNNING).forEach(this::running);
+        Set<String> begun = full ? Set.copyOf(needed) : Set.of();
+        Map<String, Duration> all = repository.backups();
+        List<String> live = Repository.live(all);
+        List<String> marked = recentlyDeleted(all);
+        Set<String> damaged = read(live, there);
+        Set<String> unused = read(marked, there);
+        if (expire(all, live, marked)) {
+            needed.retainAll(begun);
+            Set<String> unusedToo = repository.readEach(backups.keySet(), (id, backup) -> need(backup));
+        }
+        if (!damaged.isEmpty()) {
+            LOG.log(
+                    Level.WARNING,
+                    "no files are deleted from " + target + " while it holds these damaged backups: "
+                            + String.join(", ", damaged));
+            return;
+        }
+        deleteFiles(files);
+    }
+
+    /** Reads manifests and returns the ids of the corrupt ones. */
+    private Set<String> read(List<String> ids, Map<String, List<Item>> there) {
+        return repository.readEach(ids, (id, backup) -> {
+            need(backup);
+            boolean whole = backup.files().stream()
+                    .allMatch(file -> there.getOrDefault(file.sha256(), List.of()).stream()
+                            .anyMatch(item -> item.length() == file.length()));
+            backups.put(id, new Found(backup.with(List.of()), whole));
+        });
+    }
+
+    private void deleteFiles(List<Item> files) {
+        Set<String> left = new HashSet<>();
+        for (Item file : files) {
+            String name = file.name().substring(Repository.FILES.length());
+            String sum = name.substring(0, Math.min(Repository.CHECKSUM_DIGITS, name.length()));
+            if (isOld(file.age()) && !needed.contains(sum)) {
+                target.delete(file.name());
+            } else {
+                left.add(name);
+            }
+        }
+        for (Item mark : target.list(Repository.DAMAGED)) {
+            if (isOld(mark.age()) && !left.contains(mark.name().substring(Repository.DAMAGED.length()))) {
+                target.delete(mark.name());
+            }
+        }
+        try {
+            target.clean();
+        } catch (BackupException e) {
+            // Not all servers support this and not all credentials allow it. The leftovers only cost space.
+            LOG.log(Level.DEBUG, "incomplete uploads were not cleaned up", e);
+        }
+    }
+
+    private static boolean isOld(Duration age) {
+        return age.compareTo(Repository.GRACE_PERIOD) > 0;
+    }
+
+    private void need(Backup backup) {
+        backup.files().forEach(file -> needed.add(file.sha256()));
+    }
+
+    private void running(Item item) {
+        if (isOld(item.age())) {
+            target.delete(item.name()); // its process was killed
+            return;
+        }
+        try {
+            need(Backup.read(repository.bytes(item.name())));
+        } catch (BackupException e) {
+            if (e.reason() != Reason.ABSENT) {
+                throw e;
+            }
+            // It has completed since the listing.
+        }
+    }
+
+    /**
+     * Deletes expired backups, but keeps each server's newest intact one at any age, since it may be all that is left.
+     * On a full target, backups that expired over a day ago are removed immediately, since no new backup relies on
+     * them.
+     *
+     * @return whether any were removed, so that their files may now be unreferenced
+     */
+    private boolean expire(Map<String, Duration> all, List<String> live, List<String> marked) {
+        Map<String, Duration> newer = new HashMap<>();
+        boolean gone = false;
+        for (String id : Stream.concat(live.stream(), marked.stream())
+                .filter(backups::containsKey)
+                .sorted(Comparator.reverseOrder())
+                .toList()) {
+            Found found = Objects.requireNonNull(backups.get(id));
+            Duration age = all.getOrDefault(id + Repository.DOCUMENT, Duration.ZERO);
+            Duration replaced = newer.get(Backup.server(id));
+            boolean isMarked = all.containsKey(id + Repository.DELETED);
+            if (replaced != null && found.withoutFiles.isExpired(age)) {
+                if (full && isOld(replaced) && isOld(age.minus(found.withoutFiles.keep()))) {
+                    remove(id, isMarked);
+                    backups.remove(id);
+                    gone = true;
+                } else if (!isMarked) {
+                    mark(id);
+                }
+            } else if (found.whole && !isMarked) {
+                newer.put(Backup.server(id), age);
+            }
+        }
+        return gone;
+    }
+
+    private void mark(String id) {
+        try {
+            repository.delete(id);
+        } catch (BackupException e) {
+            if (e.reason() != Reason.FULL) {
+                throw e;
+            }
+            // It will be removed once it has been expired for a day.
+        }
+    }
+
+    /** Deletes the manifest before the marker, so that a crash cannot resurrect the backup. */
+    private void remove(String id, boolean isMarked) {
+        target.delete(Repository.BACKUPS + id + Repository.DOCUMENT);
+        if (isMarked) {
+            target.delete(Repository.BACKUPS + id + Repository.DELETED);
+        }
+    }
+
+    /** {@return the backups deleted within the last day} Permanently removes those deleted earlier. */
+    private List<String> recentlyDeleted(Map<String, Duration> all) {
+        return all.entrySet().stream()
+                .filter(entry -> entry.getKey().endsWith(Repository.DELETED))
+                .filter(entry -> {
+                    if (isOld(entry.getValue())) {
+                        remove(id(entry.getKey()), true);
+                        return false;
+                    }
+                    return true;
+                })
+                .map(entry -> id(entry.getKey()))
+                .toList();
+    }
+
+    private static String id(String mark) {
+        return mark.substring(0, mark.length() - Repository.DELETED.length());
+    }
+}

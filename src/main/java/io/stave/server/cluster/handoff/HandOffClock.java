@@ -1,0 +1,81 @@
+package io.stave.server.cluster.handoff;
+
+import io.stave.server.cluster.node.HandOffStore.Item;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/**
+ * The clock that timestamps hand-offs. It follows the home group's log time and never goes back.
+ *
+ * <p>Log time stands still while a group has no leader, whereas an isolated node keeps counting. So a timestamp may be
+ * unreliable, and the shards' log times drift from the home group's. A timestamp is therefore converted to the shard's
+ * log time before delivery. If that has stood still meanwhile, the write appears older than it is and loses conflicts.
+ */
+final class HandOffClock {
+
+    /** More than the clocks of two successive leaders differ by. */
+    private static final long STALL_THRESHOLD_MILLIS = 500;
+
+    private final LongSupplier nanos;
+    private final LongSupplier log;
+
+    // Guarded by this.
+
+    /** The largest observed offset of log time from the monotonic clock. */
+    private long ahead = Long.MIN_VALUE;
+
+    private long last;
+    private long unsureUntil;
+
+    /**
+     * Creates a clock.
+     *
+     * @param nanos the monotonic clock
+     * @param log this node's estimate of the home group's log time
+     */
+    HandOffClock(LongSupplier nanos, LongSupplier log) {
+        this.nanos = nanos;
+        this.log = log;
+    }
+
+    synchronized long now() {
+        long time = log.getAsLong();
+        long now = time - TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong());
+        if (ahead > now + STALL_THRESHOLD_MILLIS) {
+            unsureUntil(last);
+            ahead = now;
+        }
+        ahead = Math.max(ahead, now);
+        last = Math.max(last, time);
+        return last;
+    }
+
+    /**
+     * Records the timestamp of a hand-off accepted here or copied from a peer. It may be in the future if another one
+     * for the same key came just before.
+     */
+    synchronized void onAccepted(long time) {
+        last = Math.max(last, time);
+        if (isUnsure(time - 1)) {
+            unsureUntil(time);
+        }
+    }
+
+    /** Converts an item's timestamp for a log whose current time is {@code there}. */
+    Item toShardTime(Item item, long there) {
+        long taken = item.write().taken();
+        return item.at(Math.max(item.write().since(), taken + there - log.getAsLong()), !isUnsure(taken));
+    }
+
+    /**
+     * Marks timestamps up to {@code time} as possibly too high. Needed after a restart, which forgets how far the clock
+     * had run.
+     */
+    synchronized void unsureUntil(long time) {
+        unsureUntil = Math.max(unsureUntil, time);
+    }
+
+    private synchronized boolean isUnsure(long taken) {
+        return taken <= unsureUntil;
+    }
+}

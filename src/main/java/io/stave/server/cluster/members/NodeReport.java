@@ -1,0 +1,104 @@
+package io.stave.server.cluster.members;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.group.FeatureVersions;
+import io.stave.server.cluster.group.ReplicaDigestCheck.Result;
+import io.stave.server.cluster.members.StateProtocol.Introduction;
+import io.stave.server.cluster.route.ShardState;
+import io.stave.server.cluster.wire.ControlMessage;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.service.MemberState;
+import java.util.List;
+
+/**
+ * What a node reports about itself to its peers, once per second. {@link ReportBuilder} builds it.
+ *
+ * @param state as shown to operators
+ * @param time the log time of the last entry that it has applied
+ * @param logTime the current log time of the home group
+ * @param latest the wall-clock time of its most recent write in any shard, in epoch milliseconds
+ * @param clock its own wall clock
+ * @param compared the result of the last replica comparison
+ * @param zone its failure domain; empty if none is configured
+ * @param weight its share of the data, relative to other nodes
+ * @param replicas its replicas of shards
+ * @param calm whether it is accepting no hand-offs
+ * @param settled up to which log time it has resolved all hand-offs that it accepted
+ * @param forms the highest feature version that it supports, see {@link FeatureVersions}
+ */
+public record NodeReport(
+        Introduction node,
+        MemberState state,
+        long time,
+        long logTime,
+        long latest,
+        long clock,
+        Result compared,
+        String zone,
+        long weight,
+        List<ShardState> replicas,
+        boolean calm,
+        long settled,
+        int forms)
+        implements ControlMessage {
+
+    @Override
+    public Struct encode() {
+        return Fields.concat(
+                MemberStateCodec.encode(state),
+                FeatureVersions.encode(forms),
+                Fields.of(
+                        "time", time,
+                        "logTime", logTime,
+                        "latest", latest,
+                        "clock", clock,
+                        "digestAt", compared.index(),
+                        "digest", compared.digest(),
+                        "zone", zone,
+                        "weight", weight,
+                        "shards", replicas.stream().map(ShardState::encode).toList()),
+                node.encode(),
+                Fields.of("calm", calm, "settled", settled));
+    }
+
+    public static NodeReport decode(Struct fields) {
+        return new NodeReport(
+                Introduction.decode(fields),
+                MemberStateCodec.decode(fields),
+                Fields.number(fields, "time"),
+                Fields.number(fields, "logTime"),
+                Fields.number(fields, "latest"),
+                Fields.number(fields, "clock"),
+                new Result(Fields.number(fields, "digestAt"), Fields.text(fields, "digest")),
+                Fields.text(fields, "zone"),
+                Fields.number(fields, "weight"),
+                Fields.structs(fields, "shards").stream()
+                        .map(ShardState::decode)
+                        .toList(),
+                Fields.isTrue(fields, "calm"),
+                Fields.number(fields, "settled"),
+                FeatureVersions.decode(fields));
+    }
+
+    /** The node's member name. */
+    public String name() {
+        return node.name();
+    }
+
+    /** Whether the report is from this member, and not from a new one that has taken its address. */
+    public boolean isFrom(PeerId member) {
+        return name().equals(member.toString());
+    }
+
+    /** Why the node or one of its replicas is not working; empty if all are. */
+    public String problem() {
+        return state.problem().isEmpty()
+                ? replicas.stream()
+                        .map(ShardState::problem)
+                        .filter(problem -> !problem.isEmpty())
+                        .findFirst()
+                        .orElse("")
+                : state.problem();
+    }
+}

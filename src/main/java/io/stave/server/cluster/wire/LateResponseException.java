@@ -1,0 +1,36 @@
+package io.stave.server.cluster.wire;
+
+import com.google.protobuf.Message;
+import java.io.IOException;
+
+/**
+ * Signals a response that was delayed so long, by a pause of this node or the network, that a TTL it confirms may
+ * already have run out.
+ */
+public final class LateResponseException extends IOException {
+
+    private static final long serialVersionUID = 1;
+
+    private final transient Message response;
+
+    LateResponseException(Message answer) {
+        super("the response was delayed");
+        this.response = answer;
+    }
+
+    /** {@return the delayed response} */
+    public Message response() {
+        return response;
+    }
+
+    /** Wraps a callback so that it receives late responses like any other, which suits most callers. */
+    public static PeerLink.Callback tolerate(PeerLink.Callback callback) {
+        return (answer, failure) -> {
+            if (failure instanceof LateResponseException late) {
+                callback.accept(late.response, null);
+            } else {
+                callback.accept(answer, failure);
+            }
+        };
+    }
+}

@@ -1,0 +1,425 @@
+package io.stave.server.redis;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.stave.server.redis.channels.Subscriber;
+import io.stave.server.redis.resp.Reply;
+import io.stave.server.redis.resp.ReplySender;
+import io.stave.server.redis.resp.RespOutput;
+import io.stave.server.service.Command;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.Procedure;
+import io.stave.server.service.PubSubMessage;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
+import io.stave.server.util.MemoryBudget;
+import io.stave.server.util.MemoryBudget.Share;
+import io.stave.server.util.ServerContext;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends a connection's replies in command order, whatever order the results arrive in, batching those that are ready.
+ * Each command calls exactly one of {@link #reply}, {@link #read}, {@code execute}, {@link #call} and {@link #await}.
+ * Confined to the event loop.
+ */
+public final class ReplySequencer {
+
+    /** Messages, or message chunks, sent before yielding to other connections. */
+    private static final int MAX_MESSAGES_PER_TURN = 1_000;
+
+    /** The size assumed for a pending read, whose real length is not known yet. */
+    private static final int ESTIMATED_READ_BYTES = 4 << 10;
+
+    private final RedisConnection connection;
+    private final RedisFrontEnd frontEnd;
+    private final ServerContext shared;
+    private final ChannelHandlerContext context;
+    private final Share share;
+    private final ReplySender sender;
+    private final PendingReplies pending = new PendingReplies();
+    private final WritePipeline writes;
+    private final ScriptPipeline calls;
+
+    /** The reply being streamed, if any. Nothing else is done for this client until it finishes. */
+    private @Nullable StreamedReply streamedReply;
+
+    /** The client's subscriptions; null until it subscribes. */
+    private @Nullable Subscriber subscriber;
+
+    /** The command whose reply must precede the queued messages, because it may have published them. */
+    private @Nullable PendingReply<?> publisher;
+
+    private boolean closed;
+
+    // The current command.
+    private RedisCommand verb;
+    private long began;
+    private long cost;
+    private boolean silent;
+
+    ReplySequencer(
+            RedisConnection connection,
+            RedisFrontEnd frontEnd,
+            ServerContext shared,
+            ChannelHandlerContext context,
+            Share share) {
+        this.connection = connection;
+        this.frontEnd = frontEnd;
+        this.shared = shared;
+        this.context = context;
+        this.share = share;
+        this.sender = new ReplySender(context);
+        this.writes = new WritePipeline(connection, frontEnd.rewrites());
+        this.calls = new ScriptPipeline(connection);
+        this.verb = frontEnd.verbs().unknown();
+    }
+
+    /**
+     * Sets the command that the next reply belongs to.
+     *
+     * @param since the {@link System#nanoTime} at which its last byte arrived
+     * @param bytes its approximate memory cost
+     * @param unwanted whether its reply is suppressed
+     */
+    void begin(RedisCommand command, long since, long bytes, boolean unwanted) {
+        verb = command;
+        began = since;
+        cost = bytes;
+        silent = unwanted;
+    }
+
+    /** Returns the approximate memory cost of the current command. */
+    long cost() {
+        return cost;
+    }
+
+    /** Sets whether the current reply is suppressed. */
+    public void silence(boolean unwanted) {
+        silent = unwanted;
+    }
+
+    /** Replies immediately, or after any earlier replies. */
+    public void reply(Reply<@Nullable Void> answer) {
+        if (pending.isEmpty()) {
+            replyNow(answer, null);
+        } else {
+            add(answer, false, cost).done = true;
+        }
+    }
+
+    private <T extends @Nullable Object> void replyNow(Reply<T> answer, @Nullable T result) {
+        RespOutput out = frontEnd.output();
+        int place = out.length();
+        out.write(answer, result);
+        frontEnd.tally().add(verb, began, !out.isError(place), connection);
+        written(out, place, silent);
+    }
+
+    /** Reads a key, observing all earlier commands on this connection. */
+    void read(NamespacedKey key, Consistency consistency, Reply<@Nullable Value> answer) {
+        if (pending.hasWrites()) {
+            PendingReply<Outcome> reply = add(
+                    (outcome, out) -> writeRead(answer, outcome.result().value(), out),
+                    true,
+                    cost + ESTIMATED_READ_BYTES);
+            writes.add(reply, new Command.Get(key));
+            return;
+        }
+        CompletableFuture<@Nullable Value> value = shared.service().get(key, consistency);
+        if (!pending.isEmpty() || !value.isDone() || value.isCompletedExceptionally()) {
+            Reply<@Nullable Value> later = (found, out) -> writeRead(answer, found, out);
+            var unused = value.whenComplete(add(later, false, cost + ESTIMATED_READ_BYTES));
+            return;
+        }
+        Value found = value.join();
+        countRead(found);
+        long length = found == null ? 0 : found.bytes().length;
+        connection.addWork(length);
+        if (length <= MemoryBudget.UNCOUNTED) {
+            replyNow(answer, found);
+        } else if (share.tryReserve(length)) {
+            replyNow(answer, found);
+            share.release(length);
+        } else {
+            throw ResultSizes.noMemory(verb);
+        }
+    }
+
+    private void writeRead(Reply<@Nullable Value> answer, @Nullable Value found, RespOutput out) {
+        countRead(found);
+        out.write(answer, found);
+    }
+
+    private void countRead(@Nullable Value found) {
+        shared.requests().read(found != null);
+        RedisTraffic traffic = frontEnd.clients().traffic;
+        (found == null ? traffic.misses : traffic.hits).add(1);
+    }
+
+    /** Submits a command to the service. */
+    void execute(Command command, Reply<Outcome> answer) {
+        writes.add(add(answer, true, cost), command);
+    }
+
+    /** Submits commands to be applied atomically. {@code bytes} is their memory cost. */
+    public void execute(List<Command> commands, long bytes, Reply<Outcome> answer) {
+        writes.add(add(answer, true, bytes), commands);
+    }
+
+    /** Submits a procedure call, ordered after earlier calls. */
+    public void call(Procedure.Call call, Reply<byte[]> answer) {
+        calls.add(add(answer, true, cost), call);
+    }
+
+    /** Replies when the future completes. Until then the next command waits, and {@code bytes} counts as in use. */
+    public <T extends @Nullable Object> void await(CompletableFuture<T> future, long bytes, Reply<T> answer) {
+        PendingReply<T> reply = add(answer, true, bytes);
+        pending.setBarrier();
+        var unused = future.whenComplete(reply);
+    }
+
+    private <T extends @Nullable Object> PendingReply<T> add(Reply<T> answer, boolean isWrite, long bytes) {
+        PendingReply<T> reply = new PendingReply<>(connection, verb, began, isWrite, bytes, silent, answer);
+        pending.add(reply);
+        return reply;
+    }
+
+    PendingReplies pending() {
+        return pending;
+    }
+
+    /** Returns the approximate memory held by pending and unsent replies, and by subscriptions. */
+    long bytes() {
+        return sender.unsent()
+                + pending.bytes()
+                + (streamedReply == null ? 0 : streamedReply.bytes())
+                + (subscriber == null ? 0 : subscriber.bytes());
+    }
+
+    /** Returns whether further commands must wait for the client to read or for pending work to finish. */
+    boolean isFull() {
+        return isMidFrame() || pending.isFull() || !context.channel().isWritable();
+    }
+
+    /** Returns whether a reply can be written now. */
+    boolean isReady() {
+        return !isMidFrame() && pending.isReady();
+    }
+
+    /** Returns whether all replies have been written. */
+    boolean isEmpty() {
+        return !isMidFrame() && pending.isEmpty();
+    }
+
+    /** Whether a reply or a message is partly sent, so that other replies have to wait. */
+    private boolean isMidFrame() {
+        return streamedReply != null || isInMessage();
+    }
+
+    private boolean isInMessage() {
+        return subscriber != null && subscriber.isInMessage();
+    }
+
+    /** Writes the replies that are ready. */
+    void write(RespOutput out) {
+        while (isReady()) {
+            PendingReply<?> reply = pending.remove();
+            if (reply.isLarge()) {
+                RespOutput own = new RespOutput(shared.memory());
+                own.setResp3(out.isResp3());
+                sender.send(out); // flush earlier replies first
+                StreamedReply last = new StreamedReply(connection, context);
+                streamedReply = last;
+                last.write(reply, frontEnd.workers(), own);
+                return;
+            }
+            int place = out.length();
+            reply.write(out);
+            reply.end();
+            ended(reply, out.isError(place));
+            written(out, place, reply.silent);
+        }
+    }
+
+    /** Records metrics for a command whose reply has been written. */
+    void ended(PendingReply<?> reply, boolean failed) {
+        frontEnd.tally().add(reply.verb, reply.began, !failed, connection);
+        if (reply == publisher) {
+            scheduleMessages();
+        }
+    }
+
+    private void written(RespOutput out, int place, boolean unwanted) {
+        if (unwanted) {
+            out.truncate(place);
+        } else if (!out.gaps().isEmpty()) {
+            StreamedReply reply = new StreamedReply(connection, context);
+            streamedReply = reply;
+            RespOutput all = out.copy();
+            out.clear();
+            reply.send(all, place);
+        } else if (out.length() >= shared.memory().buffer()) {
+            // Flush before the next command, which must not run if the client is not reading.
+            sender.send(out);
+        }
+    }
+
+    /** Submits queued work to the service and flushes the encoded replies. */
+    void send(RespOutput out) {
+        writes.send();
+        calls.send();
+        frontEnd.clients().traffic.bytesSent.add(out.length());
+        sender.send(out);
+    }
+
+    /** Called when the channel becomes writable again. */
+    void resume() {
+        if (streamedReply != null) {
+            streamedReply.resume();
+        }
+        writes.send();
+        scheduleMessages();
+    }
+
+    /** Called when a streamed reply has finished. */
+    void streamedReplySent() {
+        streamedReply = null;
+        connection.run();
+        scheduleMessages();
+    }
+
+    /** {@return the client's subscriber, created on first use} */
+    public Subscriber subscriber() {
+        Subscriber known = subscriber;
+        if (known == null) {
+            known = new Subscriber(share, new SubscriberSink());
+            subscriber = known;
+        }
+        return known;
+    }
+
+    boolean isSubscribed() {
+        return subscriber != null && subscriber.isSubscribed();
+    }
+
+    String describeSubscriptions() {
+        return subscriber == null ? " sub=0 psub=0 ssub=0" : subscriber.describe();
+    }
+
+    void endSubscriptions() {
+        if (subscriber != null) {
+            subscriber.close();
+            subscriber = null;
+        }
+    }
+
+    /** Schedules delivery of messages that were held back. */
+    private void scheduleMessages() {
+        if (subscriber != null && subscriber.hasNext()) {
+            frontEnd.arrived(new MessageDelivery());
+        }
+    }
+
+    /** Connects publishers to this client. */
+    private final class SubscriberSink implements Subscriber.Sink {
+        @Override
+        public boolean mayReceive(PubSubMessage message) {
+            return connection.client().mayReceive(message);
+        }
+
+        @Override
+        public boolean isClusterClient() {
+            return connection.client().info().isClusterClient();
+        }
+
+        @Override
+        public void wakeUp() {
+            frontEnd.arrived(new MessageDelivery());
+        }
+
+        @Override
+        public void disconnect() {
+            connection.close("exceeded the memory limit for unread messages");
+        }
+    }
+
+    /** Delivers queued messages between two replies. */
+    private final class MessageDelivery extends LoopCompletion {
+        MessageDelivery() {
+            super(ReplySequencer.this.connection);
+        }
+
+        @Override
+        void deliver() {
+            if (!isInMessage() && waitsForPublisher()) {
+                return;
+            }
+            RespOutput out = frontEnd.output();
+            out.setResp3(connection.client().isResp3());
+            int buffer = shared.memory().buffer();
+            int count = 0;
+            boolean endedLongMessage = false;
+            while (!endedLongMessage
+                    && subscriber != null
+                    && streamedReply == null
+                    && context.channel().isWritable()) {
+                boolean wasInMessage = isInMessage();
+                if (count++ == MAX_MESSAGES_PER_TURN || !subscriber.writeNext(out, buffer)) {
+                    break;
+                }
+                endedLongMessage = wasInMessage && !isInMessage();
+                if (out.length() >= buffer) {
+                    sendMessages(out);
+                }
+            }
+            sendMessages(out);
+            if (endedLongMessage) {
+                connection.run(); // Commands and replies that waited for it go before the next message.
+            }
+            if (endedLongMessage || count > MAX_MESSAGES_PER_TURN) {
+                ReplySequencer.this.scheduleMessages();
+            }
+        }
+
+        private boolean waitsForPublisher() {
+            publisher = publisher == null ? pending.publisher() : publisher;
+            if (publisher != null && publisher.ended) {
+                publisher = null;
+            }
+            return publisher != null;
+        }
+
+        private void sendMessages(RespOutput out) {
+            frontEnd.clients().traffic.bytesSent.add(out.length());
+            sender.send(out);
+        }
+    }
+
+    /** Returns whether the client has left output unread for a minute. Call once per second. */
+    boolean isStuck(long now) {
+        return sender.isStuck(now);
+    }
+
+    /**
+     * Returns whether writes may be submitted: the channel is writable and no earlier read is pending, or the
+     * connection has closed.
+     */
+    boolean mayWrite() {
+        return closed || (context.channel().isWritable() && !pending.hasReads());
+    }
+
+    /** Called when the connection closes. */
+    void close() {
+        closed = true;
+        if (streamedReply != null) {
+            streamedReply.close();
+        }
+        endSubscriptions();
+        writes.close();
+        calls.close();
+        frontEnd.rewrites().release(connection);
+        pending.close();
+    }
+}

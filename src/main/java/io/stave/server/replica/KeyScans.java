@@ -1,0 +1,164 @@
+package io.stave.server.replica;
+
+import io.stave.Batch;
+import io.stave.BatchResult;
+import io.stave.Range;
+import io.stave.Stave;
+import io.stave.server.service.Command;
+import io.stave.server.service.KeyValueService.Item;
+import io.stave.server.service.KeyValueService.Page;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.Result;
+import io.stave.server.service.Slots;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Ordered scans over a replica's keys: listing, counting and clearing. */
+final class KeyScans {
+
+    /** The size limit of a page's keys and values, chosen so that deleting its keys fits into one log entry. */
+    private static final long PAGE_BYTES = 3L << 20;
+
+    private static final long EXACT_COUNT_LIMIT = 10_000;
+    private static final int DELETE_BATCH_KEYS = 1_000;
+
+    /** Sorts after all keys of the default namespace. */
+    private static final byte[] AFTER_DEFAULT = {1};
+
+    /** Sorts after all namespaces and before all internal records. */
+    private static final byte[] AFTER_ALL_NAMESPACES = {Namespace.MAX_LENGTH + 1};
+
+    private KeyScans() {}
+
+    static Page page(
+            Stave store,
+            Slots slots,
+            Namespace namespace,
+            byte[] prefix,
+            byte @Nullable [] after,
+            int limit,
+            boolean values) {
+        Range range = store.prefix(NamespacedKey.of(namespace, prefix).stored());
+        if (after != null) {
+            range = range.after(NamespacedKey.of(namespace, after).stored());
+        }
+        int prefixLength = namespace.prefix().length;
+        List<Item> items = new ArrayList<>();
+        long bytes = 0;
+        try (Range.Cursor<byte[]> keys = range.keys()) {
+            while (keys.hasNext()) {
+                if (items.size() == limit || bytes > PAGE_BYTES) {
+                    return new Page(items, items.get(items.size() - 1).key());
+                }
+                NamespacedKey key = NamespacedKey.ofStored(keys.next(), prefixLength);
+                if (!slots.has(key)) {
+                    continue;
+                }
+                Value value = values ? ApplyBatch.read(store, key) : null;
+                if (!values || value != null) {
+                    items.add(new Item(key.bytes(), value));
+                    bytes += key.stored().length + (value == null ? 0 : value.bytes().length);
+                }
+            }
+        }
+        return new Page(items, null);
+    }
+
+    /**
+     * Counts a large default namespace by subtracting all other keys, which are usually few, from the store's total.
+     * That total may include keys that have just expired, so small stores are counted exactly.
+     */
+    static long count(Stave store, Namespace namespace) {
+        return namespace.equals(Namespace.DEFAULT) && store.stats().keys() > EXACT_COUNT_LIMIT
+                ? store.stats().keys() - count(store.range(AFTER_DEFAULT, null))
+                : count(store.prefix(namespace.prefix()));
+    }
+
+    /** Counts keys individually, for a store that also holds keys outside these slots. */
+    static long countOneByOne(Stave store, Slots slots, Namespace namespace) {
+        long count = 0;
+        try (Range.Cursor<byte[]> keys = store.prefix(namespace.prefix()).keys()) {
+            while (keys.hasNext()) {
+                count += slots.has(NamespacedKey.ofStored(keys.next(), namespace.prefix().length)) ? 1 : 0;
+            }
+        }
+        return count;
+    }
+
+    /** Deletes all user keys outside these slots, bypassing the log. */
+    static void deleteOutside(Stave store, Slots slots, Runnable pause) {
+        Batch deletes = new Batch();
+        try (Range.Cursor<byte[]> keys =
+                store.range(new byte[] {0}, AFTER_ALL_NAMESPACES).keys()) {
+            while (keys.hasNext()) {
+                byte[] stored = keys.next();
+                if (!slots.has(NamespacedKey.ofStored(stored))) {
+                    deletes.delete(stored);
+                }
+                if (deletes.count() == DELETE_BATCH_KEYS || deletes.bytes() > PAGE_BYTES || !keys.hasNext()) {
+                    BatchResult unused = store.apply(deletes);
+                    deletes = new Batch();
+                    pause.run();
+                }
+            }
+        }
+    }
+
+    /** Deletes all keys of a namespace in batches, blocking until done, and returns their number. */
+    static long clear(Stave store, Slots slots, Namespace namespace, TransactionLog log) {
+        long cleared = 0;
+        byte[] after = null;
+        do {
+            Page page = page(store, slots, namespace, new byte[0], after, DELETE_BATCH_KEYS, false);
+            List<Command> deletes = new ArrayList<>();
+            page.items().forEach(item -> deletes.add(new Command.Delete(NamespacedKey.of(namespace, item.key()))));
+            if (!deletes.isEmpty()) {
+                Outcome outcome = log.append(Transaction.clearing(deletes)).join();
+                cleared += outcome.results().stream().filter(Result::done).count();
+            }
+            after = page.next();
+        } while (after != null);
+        return cleared;
+    }
+
+    /** Takes one seek per namespace, regardless of its size. */
+    static List<Namespace> namespaces(Stave store, Slots slots) {
+        List<Namespace> found = new ArrayList<>();
+        byte[] from = {0};
+        while (true) {
+            byte[] first;
+            try (Range.Cursor<byte[]> keys =
+                    store.range(from, AFTER_ALL_NAMESPACES).keys()) {
+                do {
+                    if (!keys.hasNext()) {
+                        return found;
+                    }
+                    first = keys.next();
+                } while (!slots.has(NamespacedKey.ofStored(first)));
+            }
+            Namespace namespace = first[0] == 0
+                    ? Namespace.DEFAULT
+                    : Namespace.of(new String(first, 1, first[0], StandardCharsets.US_ASCII));
+            found.add(namespace);
+            from = namespace.prefix().clone();
+            from[from.length - 1]++;
+        }
+    }
+
+    private static long count(Range range) {
+        long count = 0;
+        try (Range.Cursor<byte[]> keys = range.keys()) {
+            while (keys.hasNext()) {
+                byte[] unused = keys.next();
+                count++;
+            }
+        }
+        return count;
+    }
+}

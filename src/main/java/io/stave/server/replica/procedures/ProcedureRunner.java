@@ -1,0 +1,370 @@
+package io.stave.server.replica.procedures;
+
+import io.stave.server.replica.AbstractReplica;
+import io.stave.server.replica.TransactionDraft;
+import io.stave.server.replica.procedures.ProcedureLocks.Lock;
+import io.stave.server.runtime.DaemonThreads;
+import io.stave.server.runtime.HeapBudget;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.Procedure;
+import io.stave.server.service.Procedure.Call;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a node's {@link Procedure} with optimistic concurrency control: on a {@link TransactionDraft} of the latest
+ * data, which is then committed through the log. If a key that it read has changed, it is rerun with a lock on that
+ * key, and after a few attempts with a lock on all keys, so that it terminates.
+ */
+public final class ProcedureRunner implements AutoCloseable {
+
+    /** The number of concurrent runs; lower on a small heap. */
+    private static final int THREADS = (int) Math.max(4, Math.min(16, HeapBudget.heap() >> 24));
+
+    private static final int MAX_QUEUED = 10_000;
+
+    /** Scripts may recurse deeply. Only the used part of the stack takes memory. */
+    private static final long STACK_BYTES = 16L << 20;
+
+    private static final int IDLE_SECONDS = 30;
+
+    /** After this many conflicts, the procedure locks all keys. */
+    private static final int ATTEMPTS_BEFORE_EXCLUSIVE = 3;
+
+    private static final int MAX_ATTEMPTS = 8;
+
+    /** The limits of a group of calls that are committed together. */
+    private static final int MAX_GROUP_CALLS = 256;
+
+    private static final long MAX_GROUP_BYTES = 1 << 20;
+    private static final long MAX_GROUP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** A call that has waited this long is not started, since its client may have given up. */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** A shard's data and log. */
+    public interface Shard {
+
+        /** The replica with the latest data. */
+        AbstractReplica replica();
+
+        /** The current log time. */
+        long now();
+
+        /** The shard's key locks. */
+        ProcedureLocks turns();
+
+        /**
+         * Commits a transaction through the log. A {@linkplain Transaction#onlyReads read-only} one is served directly.
+         */
+        CompletableFuture<Outcome> execute(Transaction transaction);
+    }
+
+    private final ExecutorService threads;
+    private volatile @Nullable Procedure procedure;
+
+    /** Creates the runner. Threads start on demand. */
+    public ProcedureRunner() {
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                THREADS,
+                THREADS,
+                IDLE_SECONDS,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(MAX_QUEUED),
+                DaemonThreads.numbered("stave-script", STACK_BYTES));
+        pool.allowCoreThreadTimeOut(true);
+        this.threads = pool;
+    }
+
+    /** Sets the procedure to run. */
+    public void serve(Procedure served) {
+        procedure = served;
+    }
+
+    /** Runs calls on a shard, as specified by {@link io.stave.server.service.KeyValueService#call}. */
+    public CompletableFuture<List<byte[]>> call(List<Call> calls, Shard shard) {
+        Procedure served = procedure;
+        if (served == null) {
+            return CompletableFuture.failedFuture(
+                    new ServiceException(Reason.UNAVAILABLE, "this node is starting, and runs no scripts yet"));
+        }
+        ClientCalls running = new ClientCalls(served, calls, shard);
+        running.begin();
+        return running.done;
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+
+    /** One client's calls, from the first lock request to their results. */
+    private final class ClientCalls implements Consumer<Lock> {
+        private final Procedure served;
+        private final List<Call> calls;
+        private final Shard shard;
+        private final CompletableFuture<List<byte[]>> done = new CompletableFuture<>();
+
+        /** The keys that the first call locks: initially those that it declared. */
+        private final Set<NamespacedKey> keys;
+
+        private final long begun = System.nanoTime();
+        private int times;
+
+        /** Whether the first call is committed alone, because it failed as part of a group. */
+        private boolean separate;
+
+        /** The results of the calls that have run but are not committed yet. */
+        private final List<byte[]> answers = new ArrayList<>();
+
+        /** Whether the results were replayed from a receipt. */
+        private boolean isAnswered;
+
+        // The draft's counts before the first call.
+        private int effectsBefore;
+        private int expiriesBefore;
+
+        ClientCalls(Procedure served, List<Call> calls, Shard shard) {
+            this.served = served;
+            this.calls = calls;
+            this.shard = shard;
+            this.keys = new HashSet<>(calls.get(0).keys());
+        }
+
+        void begin() {
+            answers.clear();
+            isAnswered = false;
+            shard.turns().alone(keys, times >= ATTEMPTS_BEFORE_EXCLUSIVE, this);
+        }
+
+        @Override
+        public void accept(Lock turn) {
+            try {
+                threads.execute(() -> new CommitGroup(shard).run(this, turn));
+            } catch (RejectedExecutionException e) {
+                turn.end();
+                done.completeExceptionally(busy("too many scripts are queued"));
+            }
+        }
+
+        /** Runs the next call and returns the length of its result. */
+        int runOne(TransactionDraft draft) {
+            Call call = calls.get(answers.size());
+            if (answers.isEmpty() && call.id() != 0) {
+                effectsBefore = draft.effects();
+                expiriesBefore = draft.expiries();
+                List<byte[]> earlier = CallReceipt.find(call.id(), draft);
+                if (earlier != null) {
+                    isAnswered = answers.addAll(earlier);
+                    return earlier.stream().mapToInt(answer -> answer.length).sum();
+                }
+            }
+            draft.require(call.keys());
+            byte[] answer = served.run(call.request(), draft);
+            answers.add(answer);
+            return answer.length;
+        }
+
+        /** {@return whether there is another call that may run on the same draft} */
+        boolean hasNext() {
+            return !isAnswered && answers.size() < calls.size();
+        }
+
+        /** Ends the run. A receipt is needed if the calls had effects, or if an earlier attempt still might. */
+        void endRun(TransactionDraft draft) {
+            Call first = calls.get(0);
+            if (first.id() != 0 && !isAnswered && (first.isRepeated() || draft.effects() > effectsBefore)) {
+                CallReceipt.keep(first.id(), answers, draft.expiries() > expiriesBefore, draft);
+            }
+        }
+
+        void again(@Nullable NamespacedKey changed) {
+            if (++times == MAX_ATTEMPTS) {
+                done.completeExceptionally(busy("the keys that the script reads keep changing"));
+                return;
+            }
+            if (changed != null) {
+                keys.add(changed);
+            }
+            begin();
+        }
+    }
+
+    private static ServiceException busy(String why) {
+        return new ServiceException(Reason.BUSY, why + "; nothing was written, try again soon");
+    }
+
+    /**
+     * Calls that run in sequence on one draft and are committed together: a client's following calls, and those that
+     * were waiting for the same keys.
+     */
+    private static final class CommitGroup {
+        private final Shard shard;
+        private final long began = System.nanoTime();
+        private final List<ClientCalls> all = new ArrayList<>();
+        private final List<Lock> turns = new ArrayList<>();
+        private long answered;
+
+        CommitGroup(Shard shard) {
+            this.shard = shard;
+        }
+
+        void run(ClientCalls first, Lock turn) {
+            if (began - first.begun > TIMEOUT_NANOS) {
+                turn.end();
+                first.done.completeExceptionally(busy("timed out waiting for other requests on the same keys"));
+                return;
+            }
+            TransactionDraft draft;
+            try {
+                draft = shard.replica().draft(shard.now());
+                answered += first.runOne(draft);
+            } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+                turn.end();
+                first.done.completeExceptionally(ServiceException.refusal(e));
+                return;
+            }
+            all.add(first);
+            turns.add(turn);
+            try {
+                if (!first.separate) {
+                    runNext(first, draft);
+                }
+                first.endRun(draft);
+                if (!first.separate) {
+                    runFollowers(draft);
+                }
+            } catch (RuntimeException | OutOfMemoryError e) { // No room for a receipt.
+                answer(ServiceException.refusal(e));
+                return;
+            }
+            commit(draft);
+        }
+
+        private boolean isFull(TransactionDraft draft) {
+            return turns.size() == MAX_GROUP_CALLS
+                    || draft.bytes() + answered > MAX_GROUP_BYTES
+                    || System.nanoTime() - began > MAX_GROUP_NANOS;
+        }
+
+        /** Runs a client's following calls. */
+        private void runNext(ClientCalls running, TransactionDraft draft) {
+            while (running.hasNext() && !isFull(draft)) {
+                Lock turn = shard.turns()
+                        .join(running.calls.get(running.answers.size()).keys(), turns.get(turns.size() - 1));
+                if (turn == null) {
+                    return;
+                }
+                turns.add(turn);
+                if (!runHurried(running, draft)) {
+                    return;
+                }
+            }
+        }
+
+        private boolean runHurried(ClientCalls running, TransactionDraft draft) {
+            draft.next();
+            try {
+                answered += running.runOne(draft);
+                return true;
+            } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+                draft.clear(); // it will be rerun as the first call of another group
+                return false;
+            }
+        }
+
+        private void runFollowers(TransactionDraft draft) {
+            while (!isFull(draft)) {
+                Lock turn = shard.turns().follower(turns.get(turns.size() - 1));
+                turn = turn == null ? shard.turns().follower(turns.get(0)) : turn;
+                if (turn == null) {
+                    return;
+                }
+                ClientCalls next = (ClientCalls) turn.start();
+                if (!runHurried(next, draft)) {
+                    next.separate = true;
+                    turn.end(); // the group still holds the keys, so it queues again
+                    next.begin();
+                    return;
+                }
+                all.add(next);
+                turns.add(turn);
+                runNext(next, draft);
+                next.endRun(draft);
+            }
+        }
+
+        private void commit(TransactionDraft draft) {
+            Transaction transaction = draft.transaction();
+            if (transaction.commands().isEmpty() && transaction.requirements().isEmpty()) {
+                end(draft, null);
+                return;
+            }
+            if (System.nanoTime() - began > TIMEOUT_NANOS) { // The calls may have been retried long ago.
+                answer(busy("this node was stalled"));
+                return;
+            }
+            CompletableFuture<Outcome> applied;
+            try {
+                applied = shard.execute(transaction);
+            } catch (RuntimeException | OutOfMemoryError e) {
+                applied = CompletableFuture.failedFuture(ServiceException.refusal(e));
+            }
+            var unused = applied.whenComplete((outcome, failure) -> {
+                if (failure == null && !outcome.applied()) {
+                    again(transaction.requirements().get(outcome.failed()).key());
+                } else if (failure != null && turns.size() > 1 && !isUnknown(failure)) {
+                    all.forEach(running -> running.separate = true);
+                    again(null);
+                } else {
+                    end(draft, failure);
+                }
+            });
+        }
+
+        private static boolean isUnknown(Throwable failure) {
+            return !(ServiceException.cause(failure) instanceof ServiceException known)
+                    || known.reason() == Reason.OUTCOME_UNKNOWN;
+        }
+
+        private void again(@Nullable NamespacedKey changed) {
+            turns.forEach(Lock::end);
+            all.forEach(running -> running.again(changed));
+        }
+
+        private void end(TransactionDraft draft, @Nullable Throwable failure) {
+            try {
+                if (failure == null) {
+                    draft.runAfterwards();
+                }
+            } finally {
+                answer(failure);
+            }
+        }
+
+        private void answer(@Nullable Throwable failure) {
+            turns.forEach(Lock::end);
+            for (ClientCalls running : all) {
+                if (failure == null) {
+                    running.done.complete(List.copyOf(running.answers));
+                } else {
+                    running.done.completeExceptionally(ServiceException.cause(failure));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.stave;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Selects how much of a large state space a test explores: a small sample in every build, more with
+ * {@code -Dproof=quick}, and far more with {@code -Dproof=whole}. Tests that use this class are tagged {@code proof};
+ * the two longer modes run only those tests.
+ */
+public final class TestDepth {
+
+    private static final String EXTENT = System.getProperty("proof", "sample");
+
+    private TestDepth() {}
+
+    /** The number that belongs to this run. */
+    public static int of(int sample, int quick, int whole) {
+        return switch (EXTENT) {
+            case "sample" -> sample;
+            case "quick" -> quick;
+            case "whole" -> whole;
+            default -> throw new IllegalArgumentException("-Dproof=" + EXTENT + ": it is quick or whole");
+        };
+    }
+
+    /** One in so many of them in a build, all of them in the proof. */
+    public static <T> List<T> some(List<T> all, int oneIn) {
+        return every(of(oneIn, 1, 1), all);
+    }
+
+    /** The first, and from there one in so many. */
+    public static <T> List<T> every(int step, List<T> all) {
+        List<T> chosen = new ArrayList<>();
+        for (int i = 0; i < all.size(); i += step) {
+            chosen.add(all.get(i));
+        }
+        return chosen;
+    }
+}

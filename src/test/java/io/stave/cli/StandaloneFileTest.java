@@ -1,0 +1,106 @@
+package io.stave.cli;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the inspection of a hint or segment file outside any store. */
+class StandaloneFileTest {
+
+    private static final Path HINT = GoldenStore.GOLDEN.resolve("0000000000000002.hint");
+    private static final Path SEGMENT = GoldenStore.GOLDEN.resolve("0000000000000002.seg");
+    private static final List<String> COMMANDS = List.of("show", "dump", "verify");
+
+    /** What is wrong with them is against their segment, which nobody has here. */
+    private static final Set<String> DETECTABLE_ONLY_IN_STORE =
+            Set.of("segment-of-another-length", "segment-with-another-digest");
+
+    @TempDir
+    Path directory;
+
+    private Path copy(String name, byte[] bytes) throws IOException {
+        return Files.write(directory.resolve(name), bytes);
+    }
+
+    private static void assertSays(int code, String said, CommandResult run) {
+        assertEquals(code, run.code(), run::toString);
+        assertTrue((run.out() + run.err()).contains(said), run::toString);
+        assertFalse(run.err().contains("\tat "), run::toString);
+    }
+
+    @Test
+    void intactFilesAreShownRegardlessOfName() throws IOException {
+        for (String name : List.of("copied", "0000000000000002.hint")) {
+            Path hint = copy(name, Files.readAllBytes(HINT));
+            assertSays(0, "checksums are valid", CommandResult.of("hint", "show", hint));
+            assertSays(0, "segment 2", CommandResult.of("hint", "show", hint));
+            assertSays(0, "unknown: the file is not in a store", CommandResult.of("hint", "show", hint));
+            assertSays(0, "\"state\":\"unknown\"", compact(CommandResult.of("hint", "show", "--json", hint)));
+            assertSays(0, "tombstone  pear", CommandResult.of("hint", "dump", hint));
+            assertSays(0, "hint checksums valid", CommandResult.of("hint", "verify", hint));
+        }
+        for (String name : List.of("copied", "0000000000000002.seg")) {
+            Path segment = copy(name, Files.readAllBytes(SEGMENT));
+            assertSays(0, "follows segment 1 ", CommandResult.of("segment", "show", segment));
+            assertSays(0, "tombstone  pear", CommandResult.of("segment", "dump", segment));
+            assertSays(0, " valid", CommandResult.of("segment", "verify", segment));
+        }
+    }
+
+    private static CommandResult compact(CommandResult run) {
+        return new CommandResult(run.code(), run.out().replaceAll("\\s", ""), run.err());
+    }
+
+    @Test
+    void corruptHintsAreDetected() throws IOException {
+        byte[] whole = Files.readAllBytes(HINT);
+        for (var damage : DamagedHints.all().entrySet()) {
+            Path hint = copy(damage.getKey(), damage.getValue().apply(whole));
+            int code = DETECTABLE_ONLY_IN_STORE.contains(damage.getKey()) ? 0 : 3;
+            assertSays(code, code == 0 ? "checksums are valid" : "damaged", CommandResult.of("hint", "show", hint));
+            assertSays(code, code == 0 ? "hint checksums valid" : "expected", CommandResult.of("hint", "verify", hint));
+        }
+    }
+
+    @Test
+    void unrecognizedFilesAreReported() throws IOException {
+        byte[] random = new byte[5000];
+        new Random(1).nextBytes(random);
+        byte[] segment = Files.readAllBytes(SEGMENT);
+        List<Path> files = List.of(
+                copy("empty", new byte[0]),
+                copy(
+                        "text",
+                        "This is no hint, and no segment either.\n".repeat(9).getBytes(StandardCharsets.UTF_8)),
+                copy("random", random),
+                copy("short", Arrays.copyOf(segment, 50)));
+        for (Path file : files) {
+            for (String command : COMMANDS) {
+                assertSays(3, "expected", CommandResult.of("hint", command, file));
+                assertSays(3, "expected", CommandResult.of("segment", command, file));
+            }
+        }
+        Path cut = copy("cut", Arrays.copyOf(segment, segment.length - 30));
+        COMMANDS.forEach(command -> assertSays(3, "expected", CommandResult.of("segment", command, cut)));
+        assertSays(3, "this is a segment", CommandResult.of("hint", "show", copy("whole", segment)));
+    }
+
+    @Test
+    void commandsThatNeedAStoreRejectStandaloneFile() throws IOException {
+        Path hint = copy("copied.hint", Files.readAllBytes(HINT));
+        for (String command : List.of("diff", "rebuild")) {
+            assertSays(2, "is not in a store", CommandResult.of("hint", command, hint));
+        }
+    }
+}

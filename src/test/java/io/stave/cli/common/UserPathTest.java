@@ -1,0 +1,23 @@
+package io.stave.cli.common;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.nio.file.Path;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class UserPathTest {
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "~", "~/stave", "$HOME/stave", "${DATA}"})
+    void misleadingPathIsRejected(String typed) {
+        assertThrows(IllegalArgumentException.class, () -> UserPath.of(typed));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {".", "./~", "~$report.json", "data", "/srv/a b"})
+    void ordinaryPathsAreAcceptedUnchanged(String typed) {
+        assertEquals(Path.of(typed), UserPath.of(typed));
+    }
+}

@@ -1,0 +1,80 @@
+package io.stave.engine;
+
+import io.stave.CheckpointReport;
+import io.stave.Stave;
+import io.stave.engine.changes.StoreChanges;
+import io.stave.engine.io.StoreDirectory;
+import io.stave.engine.log.PeriodicSync;
+import io.stave.engine.merge.BackgroundMerge;
+import io.stave.engine.recovery.KeydirLoad;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.function.LongSupplier;
+
+/** Gives tests access to internals of an open store that the public API does not expose. */
+public final class StoreInternals {
+
+    private StoreInternals() {}
+
+    private static StoreComponents components(Stave store) {
+        return ((Engine) store).components;
+    }
+
+    /** What merges in the background, for a store that runs inline. */
+    public static BackgroundMerge backgroundMerge(Stave store) {
+        return components(store).backgroundMerge;
+    }
+
+    /** What forces when no writer does, for a store that runs inline, where no time passes. */
+    public static PeriodicSync periodicSync(Stave store) {
+        return components(store).periodicSync;
+    }
+
+    /** Loads one more hint of an inline store whose keydir load is deferred; returns whether there was one. */
+    public static boolean loadNextHint(Stave store) {
+        try {
+            return keydirLoad(store).loadNext();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public static KeydirLoad keydirLoad(Stave store) {
+        return components(store).load;
+    }
+
+    /** What a cursor over the changes needs, for one that looks for few at a time. */
+    public static StoreChanges.Store changes(Stave store) {
+        return components(store).changes;
+    }
+
+    /** The same, with something done each time after it was read how far the store has come. */
+    public static StoreChanges.Store changes(Stave store, Runnable behindVersion) {
+        StoreComponents parts = components(store);
+        LongSupplier published = () -> {
+            long now = parts.snapshots.published();
+            behindVersion.run();
+            return now;
+        };
+        return new StoreChanges.Store(
+                parts.manifestEditor.storeId(),
+                new WriterChangeSource(
+                        parts.reads,
+                        published,
+                        parts.log,
+                        parts.writeQueue::force,
+                        parts.manifestEditor,
+                        parts.changeSignal,
+                        parts.health),
+                parts.reads,
+                parts.changes.hash(),
+                parts.changes.blobs(),
+                parts.clock,
+                parts.events);
+    }
+
+    /** Takes a checkpoint in any kind of directory, which the caller closes. */
+    public static CheckpointReport checkpoint(Stave store, StoreDirectory target) {
+        return components(store).checkpoints.take(target, true);
+    }
+}

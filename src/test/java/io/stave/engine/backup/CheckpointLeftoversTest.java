@@ -1,0 +1,84 @@
+package io.stave.engine.backup;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Stave;
+import io.stave.StoreFailedException;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.segments.ManifestEditor;
+import io.stave.engine.support.GateDirectory;
+import io.stave.engine.support.GateDirectory.FileOp;
+import java.io.IOException;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Tests that files left by a crashed or failed checkpoint block no later operation. */
+class CheckpointLeftoversTest extends CheckpointStores {
+
+    private final SimulatedDirectory target = new SimulatedDirectory();
+
+    /** The target as a crash before the first such act leaves it. */
+    private static SimulatedDirectory before(FileOp act, String suffix, Stave store, SimulatedDirectory target) {
+        SimulatedDirectory[] crashed = new SimulatedDirectory[1];
+        GateDirectory gate = new GateDirectory(target);
+        gate.rule((now, name, position, length) -> {
+            if (now == act && name.endsWith(suffix) && crashed[0] == null) {
+                crashed[0] = copyOf(target);
+            }
+        });
+        StoreInternals.checkpoint(store, gate);
+        assertNotNull(crashed[0], () -> "no " + act + " of a file " + suffix);
+        return crashed[0];
+    }
+
+    /** The ids of the new segments lie above all that the earlier checkpoint knows of. */
+    @Test
+    void leftoversOfNewCheckpointDoNotBreakThePrevious() throws IOException {
+        write(0, 8);
+        checkpoint(target);
+        Map<String, String> then = content(target);
+        long ceiling = ManifestFile.read(target).segmentIdCeiling();
+        write(0, 6 * (int) ManifestEditor.SEGMENT_ID_BLOCK);
+        SimulatedDirectory crashed = before(FileOp.RENAME, ManifestFile.TEMPORARY_NAME, store, target);
+        assertTrue(crashed.list().contains(io.stave.engine.format.segment.SegmentNames.segment(ceiling + 1)));
+        assertEquals(then, content(crashed));
+    }
+
+    /** The store was restored itself, and has merged away what it was restored from. */
+    @Test
+    void leftoversOfOldCheckpointDoNotBlockTheNext() throws IOException {
+        write(0, 10);
+        checkpoint(target);
+        SimulatedDirectory restored = new SimulatedDirectory();
+        Restore.copy(target, Restore.verified(target), restored, 0);
+        SimulatedDirectory theirs = new SimulatedDirectory();
+        try (Stave other = open(restored)) {
+            StoreInternals.checkpoint(other, theirs);
+            write(other, 0, 20);
+            other.merge();
+            SimulatedDirectory crashed = before(FileOp.DELETE, ".seg", other, theirs);
+            assertEquals(content(other), content(crashed));
+        }
+    }
+
+    @Test
+    void storeFailureDuringSealIsReported() {
+        SimulatedDirectory disk = new SimulatedDirectory();
+        GateDirectory gate = new GateDirectory(disk);
+        Stave other = open(gate);
+        write(other, 0, 3);
+        gate.rule((act, name, position, length) -> {
+            if (act == FileOp.RENAME && name.equals(ManifestFile.TEMPORARY_NAME)) {
+                throw new IOException("no rename");
+            }
+        });
+        assertThrows(StoreFailedException.class, () -> StoreInternals.checkpoint(other, target));
+        gate.rule((act, name, position, length) -> {});
+        other.close();
+    }
+}

@@ -1,0 +1,189 @@
+package io.stave.engine.enumeration;
+
+import io.stave.engine.enumeration.NestedCrashMode.CheckedState;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.Operation;
+import io.stave.engine.io.Replay;
+import io.stave.engine.io.SimulatedDirectory;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/**
+ * Recovers and checks every distinct crash state at every point of a recording, in parallel.
+ *
+ * <p>For some or all states ({@link NestedCrashMode}), it also enumerates the crash states at every point of the
+ * recovery itself.
+ */
+final class CrashEnumerator implements AutoCloseable {
+
+    /** So many points are gone through at once by one thread. */
+    private static final int CHUNK = 4;
+
+    private final int most;
+    private final NestedCrashMode deeper;
+    private final ExecutorService executor;
+    private final CrashCounts tally = new CrashCounts();
+
+    /**
+     * On so many threads.
+     *
+     * @param most so many points of each recording, or up to twice as many, evenly spread
+     * @param deeper where there is a crash in the recovery too
+     */
+    CrashEnumerator(int threads, int most, NestedCrashMode deeper) {
+        this.most = most;
+        this.deeper = deeper;
+        executor = Executors.newFixedThreadPool(threads, body -> {
+            Thread thread = new Thread(body, "crash-states");
+            thread.setDaemon(true);
+            return thread;
+        });
+    }
+
+    /** What was gone through so far. */
+    CrashCounts tally() {
+        return tally;
+    }
+
+    /**
+     * Goes through a recording.
+     *
+     * @return what that was
+     * @throws AssertionError with the {@link CrashCase}, at the first state that must not be
+     */
+    CrashCounts enumerate(Recording recording) {
+        OutcomeCache outcomes = new OutcomeCache();
+        Set<StateFingerprint> recovered = ConcurrentHashMap.newKeySet();
+        CrashCounts its = new CrashCounts();
+        List<Future<?>> chunks = new ArrayList<>();
+        for (int point = 0; point <= recording.end(); point += CHUNK) {
+            int from = point;
+            chunks.add(executor.submit(() -> enumerate(recording, from, outcomes, recovered, its)));
+        }
+        try {
+            for (Future<?> chunk : chunks) {
+                chunk.get();
+            }
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw new AssertionError(e.getCause());
+        } catch (InterruptedException e) {
+            throw new AssertionError(e);
+        } finally {
+            chunks.forEach(chunk -> chunk.cancel(false));
+        }
+        its.judged(outcomes.count());
+        tally.add(its);
+        return its;
+    }
+
+    private void enumerate(
+            Recording recording, int from, OutcomeCache outcomes, Set<StateFingerprint> recovered, CrashCounts its) {
+        Replay replay = recording.replay();
+        for (int point = from; point <= Math.min(recording.end(), from + CHUNK - 1); point++) {
+            int step = Math.max(1, recording.end() / most);
+            if (point % step != recording.seed() % step) {
+                continue;
+            }
+            replay.to(point);
+            enumerate(recording, replay, outcomes, recovered, its);
+        }
+    }
+
+    private void enumerate(
+            Recording recording,
+            Replay replay,
+            OutcomeCache outcomes,
+            Set<StateFingerprint> recovered,
+            CrashCounts its) {
+        int point = replay.point();
+        long seed = recording.seed() * 1_000_003 + point;
+        List<CrashState> states = StateSpace.at(replay.unsynced(), seed);
+        Map<StateFingerprint, CheckedState> met = new LinkedHashMap<>();
+        for (CrashState state : states) {
+            judge(new CrashCase(recording, point, state), replay, outcomes, met);
+        }
+        its.point(1, states.size(), met.size());
+        damage(new CrashCase(recording, point, CrashState.syncedOnly()), replay, seed, its);
+        for (CheckedState chosen : deeper.chosen(met.values(), seed, recovered)) {
+            crashInRecovery(new CrashCase(recording, point, chosen.state()), chosen.outcome(), outcomes, its);
+        }
+    }
+
+    /** Damage to what was forced, which no crash does. */
+    private static void damage(CrashCase spot, Replay replay, long seed, CrashCounts its) {
+        SimulatedDirectory left = replay.afterCrash(CrashState.syncedOnly());
+        for (SyncedByteCorruption damage : SyncedByteCorruption.to(left, seed)) {
+            SimulatedDirectory damaged = damage.done(left);
+            demand(spot.with(damage), () -> SyncedByteCorruption.judge(damaged, spot.now()));
+            its.damage();
+        }
+    }
+
+    /** Every point of one recovery. */
+    private static void crashInRecovery(
+            CrashCase spot, RecoveryOutcome expected, OutcomeCache outcomes, CrashCounts its) {
+        Replay replay = spot.recovery();
+        its.recovery();
+        while (true) {
+            int point = replay.point();
+            List<Operation> unsynced = replay.unsynced();
+            List<CrashState> states =
+                    StateSpace.withoutBytes(unsynced, spot.recording().seed() + point);
+            Map<StateFingerprint, CheckedState> met = new HashMap<>();
+            for (CrashState state : states) {
+                CrashCase there = spot.then(point, state);
+                RecoveryOutcome outcome = judge(there, replay, outcomes, met);
+                demand(there, () -> CrashCase.checkSame(expected, outcome));
+            }
+            its.point(2, states.size(), met.size());
+            if (!replay.hasNext()) {
+                return;
+            }
+            replay.step();
+        }
+    }
+
+    private static RecoveryOutcome judge(
+            CrashCase spot, Replay replay, OutcomeCache outcomes, Map<StateFingerprint, CheckedState> met) {
+        CrashState state = spot.crashes().get(spot.depth() - 1).state();
+        SimulatedDirectory left = replay.afterCrash(state);
+        StateFingerprint content = StateFingerprint.of(left, spot.now());
+        CheckedState before = met.get(content);
+        if (before != null) {
+            return before.outcome();
+        }
+        RecoveryOutcome[] outcome = new RecoveryOutcome[1];
+        demand(spot, () -> {
+            outcome[0] = outcomes.of(left, content);
+            spot.recording().check(spot.point(), outcome[0]);
+        });
+        met.put(content, new CheckedState(content, state, outcome[0]));
+        return outcome[0];
+    }
+
+    /** What fails tells where. */
+    private static void demand(CrashCase spot, Runnable demand) {
+        try {
+            demand.run();
+        } catch (RuntimeException | Error e) {
+            throw new AssertionError("a crash state that must not be: " + e + "\n" + spot.describe(), e);
+        }
+    }
+
+    @Override
+    public void close() {
+        executor.shutdownNow();
+    }
+}

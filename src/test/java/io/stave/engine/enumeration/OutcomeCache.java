@@ -1,0 +1,35 @@
+package io.stave.engine.enumeration;
+
+import io.stave.engine.io.SimulatedDirectory;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Caches the outcome of each checked crash state. Identical bytes recover identically, whichever crash point produced
+ * them.
+ */
+final class OutcomeCache {
+
+    private final Map<StateFingerprint, RecoveryOutcome> known = new ConcurrentHashMap<>();
+
+    /** Equal outcomes, once. */
+    private final Map<RecoveryOutcome, RecoveryOutcome> different = new ConcurrentHashMap<>();
+
+    /** The outcome of what a crash has left. */
+    RecoveryOutcome of(SimulatedDirectory left, StateFingerprint content) {
+        RecoveryOutcome before = known.get(content);
+        if (before != null) {
+            return before;
+        }
+        RecoveryOutcome judged = RecoveryChecker.judge(left, content.now());
+        RecoveryOutcome same = different.putIfAbsent(judged, judged);
+        RecoveryOutcome outcome = same == null ? judged : same;
+        known.put(content, outcome);
+        return outcome;
+    }
+
+    /** How many contents were judged. */
+    int count() {
+        return known.size();
+    }
+}

@@ -1,0 +1,286 @@
+package io.stave.engine.enumeration;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.ReadOnlyStave;
+import io.stave.RecoveryReport;
+import io.stave.SegmentStats;
+import io.stave.Stave;
+import io.stave.StoreFullException;
+import io.stave.engine.Engine;
+import io.stave.engine.ReadOnlyEngine;
+import io.stave.engine.StoreInternals;
+import io.stave.engine.format.manifest.ManifestFile;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.engine.model.Keys;
+import io.stave.engine.model.ModelValue;
+import io.stave.engine.model.StoreModel;
+import io.stave.engine.support.TestClock;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Opens a crash state repeatedly and checks what must hold for any workload: the store opens, all recovery paths agree,
+ * and the store remains usable.
+ */
+final class RecoveryChecker {
+
+    /** A value that no script writes. */
+    private static final int FRESH_VALUE = 1_000_000;
+
+    private static final int FRESH_LENGTH = 40;
+
+    /** Later than anything expires that a script puts. */
+    private static final long LATER = 1_000_000;
+
+    private static final String RESERVE = "RESERVE";
+
+    /** No file takes less. */
+    private static final long BLOCK_SIZE = 4096;
+
+    /** Room for everything. */
+    private static final long AMPLE_CAPACITY = 1L << 40;
+
+    private final SimulatedDirectory left;
+    private final long now;
+    private final TestClock clock;
+
+    /** Whether the disk is so small that it may be full. */
+    private final boolean tight;
+
+    private RecoveryChecker(SimulatedDirectory left, long now) {
+        this.left = left;
+        this.now = now;
+        this.tight = left.free() < AMPLE_CAPACITY / 2;
+        this.clock = new TestClock(now);
+    }
+
+    /** Judges what a crash has left when the clock showed {@code now}; nothing is done to the directory itself. */
+    static RecoveryOutcome judge(SimulatedDirectory left, long now) {
+        try {
+            return new RecoveryChecker(left, now).judge();
+        } catch (IOException e) {
+            throw new AssertionError("a file that must be there cannot be read", e);
+        }
+    }
+
+    private RecoveryOutcome judge() throws IOException {
+        SimulatedDirectory directory = copyThatOpens();
+        SimulatedDirectory crashed;
+        Map<Integer, ModelValue> contents;
+        try (Stave store = open(directory)) {
+            directory.capacity(AMPLE_CAPACITY);
+            contents = StoreModel.contents(store);
+            readWithoutRecovery(contents);
+            crashed = directory.afterCrash(CrashState.syncedOnly());
+            recoverAgain(crashed, store, contents);
+            recoverByScan(store, contents);
+        }
+        assertEquals(List.of(), directory.leaks());
+        SimulatedDirectory closed = copy(directory);
+        checkSameFiles(closed, copy(crashed));
+        return workOn(closed, contents);
+    }
+
+    /**
+     * Recovery has no more room than the script had; it may be refused for want of that, and then there is more for the
+     * next.
+     */
+    private SimulatedDirectory copyThatOpens() {
+        SimulatedDirectory first = copy(left);
+        if (!tight) {
+            return first;
+        }
+        try (Stave store = open(first)) {
+            assert store != null;
+            return copy(left);
+        } catch (StoreFullException e) {
+            assertTrue(first.free() < BLOCK_SIZE, () -> first.free() + " bytes are free: " + e);
+            assertEquals(List.of(), first.leaks());
+            SimulatedDirectory next = copy(first);
+            next.capacity(AMPLE_CAPACITY);
+            return next;
+        }
+    }
+
+    private Stave open(SimulatedDirectory directory) {
+        return Engine.open(directory, ScriptedStore.OPTIONS.clock(clock), true);
+    }
+
+    private static SimulatedDirectory copy(SimulatedDirectory directory) {
+        return directory.afterCrash(CrashState.everything());
+    }
+
+    /** Who opens it for reading sees what recovery finds. */
+    private void readWithoutRecovery(Map<Integer, ModelValue> contents) throws IOException {
+        if (!left.exists(ManifestFile.NAME)) {
+            return; // that is no store yet
+        }
+        SimulatedDirectory directory = copy(left);
+        try (ReadOnlyStave reader = ReadOnlyEngine.open(directory, ScriptedStore.OPTIONS.clock(clock), true)) {
+            assertEquals(contents, StoreModel.contents(reader), "opened for reading before any recovery");
+        }
+        assertEquals(List.of(), directory.leaks());
+    }
+
+    /** What recovery made of it is durable when it returns, and is found by hints alone (I10). */
+    private void recoverAgain(SimulatedDirectory crashed, Stave recovered, Map<Integer, ModelValue> contents) {
+        try (Stave store = open(crashed)) {
+            assertEquals(contents, StoreModel.contents(store), "after a crash right after recovery");
+            assertEquals(figures(recovered), figures(store), "after a crash right after recovery");
+            checkClean(store);
+        }
+        assertEquals(List.of(), crashed.leaks());
+    }
+
+    /** On a full disk recovery makes no hints, and what has none is scanned. */
+    private void checkClean(Stave store) {
+        RecoveryReport report = store.recoveryReport();
+        assertTrue(report.clean() && (report.segmentsScanned() == 0 || tight), report::describe);
+    }
+
+    /** Recovery from hints must equal recovery by scanning every segment. */
+    private void recoverByScan(Stave recovered, Map<Integer, ModelValue> contents) throws IOException {
+        List<String> hints =
+                left.list().stream().filter(name -> name.endsWith(".hint")).toList();
+        if (!hints.isEmpty()) {
+            recoverWithout(hints, recovered, contents);
+            recoverInBackground(recovered, contents);
+        }
+    }
+
+    /** A store that serves from its hints must show the same at every stage of the load. */
+    private void recoverInBackground(Stave recovered, Map<Integer, ModelValue> contents) {
+        SimulatedDirectory directory = copy(left);
+        directory.capacity(AMPLE_CAPACITY);
+        try (Stave store = Engine.open(directory, ScriptedStore.OPTIONS.clock(clock), true, 0)) {
+            do {
+                assertEquals(contents, StoreModel.contents(store), "while the keydir is loading");
+            } while (StoreInternals.loadNextHint(store));
+            assertEquals(figures(recovered), figures(store), "after a load in the background");
+        }
+        assertEquals(List.of(), directory.leaks());
+    }
+
+    private void recoverWithout(List<String> names, Stave recovered, Map<Integer, ModelValue> contents)
+            throws IOException {
+        SimulatedDirectory without = copy(left);
+        without.capacity(AMPLE_CAPACITY);
+        for (String name : names) {
+            without.delete(name);
+        }
+        try (Stave store = open(without)) {
+            assertEquals(contents, StoreModel.contents(store), () -> "without " + names);
+            assertEquals(figures(recovered), figures(store), () -> "without " + names);
+        }
+        assertEquals(List.of(), without.leaks());
+    }
+
+    /** What there is of each segment when all that has expired is swept, as it may have been before the crash. */
+    private static List<String> figures(Stave store) {
+        store.planMerge();
+        List<String> figures = new ArrayList<>();
+        for (SegmentStats segment : store.stats().segments()) {
+            figures.add(segment.fileName() + ": " + segment.length() + " bytes, live " + segment.liveBytes() + ", rest "
+                    + (segment.deadBytes() + segment.tombstoneBytes()));
+        }
+        return figures;
+    }
+
+    /** Another recovery changes only the MANIFEST, and files that depend on free space. */
+    private void checkSameFiles(SimulatedDirectory once, SimulatedDirectory twice) throws IOException {
+        assertEquals(sameEachTime(once), sameEachTime(twice), "files after one recovery more");
+        for (String name : sameEachTime(once)) {
+            if (!name.equals(ManifestFile.NAME)) {
+                assertTrue(Arrays.equals(once.content(name), twice.content(name)), name + " has changed");
+            }
+        }
+        assertEquals(
+                ManifestFile.read(once).segments(), ManifestFile.read(twice).segments());
+    }
+
+    private List<String> sameEachTime(SimulatedDirectory directory) throws IOException {
+        return directory.list().stream()
+                .filter(name -> !name.equals(RESERVE) && !(tight && name.endsWith(".hint")))
+                .toList();
+    }
+
+    /**
+     * Puts, deletes, merges and closes: all else stays as it was, what was deleted does not come back, and what has
+     * expired hides what is older.
+     */
+    private RecoveryOutcome workOn(SimulatedDirectory directory, Map<Integer, ModelValue> contents) {
+        Map<Integer, ModelValue> expected = new TreeMap<>(contents);
+        long version;
+        long segmentId;
+        try (Stave store = open(directory)) {
+            assertEquals(contents, StoreModel.contents(store), "opened after a clean close");
+            checkClean(store);
+            byte[] value = Keys.value(FRESH_VALUE, FRESH_LENGTH);
+            version = store.put(Keys.key(ScriptedStore.FRESH), value);
+            expected.put(ScriptedStore.FRESH, new ModelValue(version, value));
+            segmentId = store.stats().segments().stream()
+                    .mapToLong(SegmentStats::id)
+                    .max()
+                    .orElseThrow();
+            if (!contents.isEmpty()) {
+                int victim = contents.keySet().iterator().next();
+                store.delete(Keys.key(victim));
+                expected.remove(victim);
+            }
+            store.merge();
+            assertEquals(expected, StoreModel.contents(store), "after a merge of everything");
+        }
+        assertEquals(List.of(), directory.leaks());
+        SimulatedDirectory merged = copy(directory);
+        try (Stave store = open(merged)) {
+            assertEquals(expected, StoreModel.contents(store), "opened after a merge of everything");
+            expireAll(store, expected);
+        }
+        assertEquals(List.of(), merged.leaks());
+        mayHaveExpired(merged, expected);
+        return new RecoveryOutcome(contents, version, segmentId);
+    }
+
+    private static boolean anyExpires(Map<Integer, ModelValue> contents) {
+        return contents.values().stream().anyMatch(held -> held.expiry() != 0);
+    }
+
+    /** Time passes: what expires is gone, and a merge of everything brings nothing to light. */
+    private void expireAll(Stave store, Map<Integer, ModelValue> contents) {
+        if (!anyExpires(contents)) {
+            return;
+        }
+        clock.advance(LATER);
+        Map<Integer, ModelValue> expected = new TreeMap<>(contents);
+        expected.values().removeIf(held -> held.expired(clock.millis()));
+        assertEquals(expected, StoreModel.contents(store), "after everything has expired");
+        store.merge();
+        assertEquals(expected, StoreModel.contents(store), "after a merge of what has expired");
+    }
+
+    /** The clock is set back: of what had expired, each may be there again or not, and nothing older is. */
+    private void mayHaveExpired(SimulatedDirectory closed, Map<Integer, ModelValue> contents) {
+        if (!anyExpires(contents)) {
+            return;
+        }
+        clock.set(now);
+        Map<Integer, ModelValue> found;
+        try (Stave store = open(copy(closed))) {
+            found = StoreModel.contents(store);
+        }
+        Map<Integer, ModelValue> missing = new TreeMap<>(contents);
+        missing.entrySet().removeAll(found.entrySet());
+        boolean nothingElse = contents.entrySet().containsAll(found.entrySet());
+        boolean nothingLost = missing.values().stream().allMatch(held -> held.expiry() != 0);
+        assertTrue(
+                nothingElse && nothingLost,
+                () -> "the clock was set back:\nfound    " + found + "\nexpected " + contents);
+    }
+}

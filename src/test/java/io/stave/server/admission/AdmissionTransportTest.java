@@ -1,0 +1,79 @@
+package io.stave.server.admission;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Tests how accepted connections are read. */
+class AdmissionTransportTest {
+
+    private static final int LENGTH = 1 << 20;
+
+    /** Counts what is read before others have their turn. */
+    private static final class Reader extends ChannelInboundHandlerAdapter {
+        private final CompletableFuture<Integer> most = new CompletableFuture<>();
+        private int inTurn;
+        private int longest;
+        private int all;
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            ByteBuf bytes = (ByteBuf) message;
+            inTurn += bytes.readableBytes();
+            all += bytes.readableBytes();
+            bytes.release();
+        }
+
+        @Override
+        public void channelReadComplete(ChannelHandlerContext context) {
+            longest = Math.max(longest, inTurn);
+            inTurn = 0;
+            if (all == LENGTH) {
+                most.complete(longest);
+            }
+        }
+    }
+
+    /** From the first one on: Netty goes on to read a connection as it has begun. */
+    @Test
+    void largeBurstsAreReadIncrementally() throws Exception {
+        ConnectionLimiter connections = new ConnectionLimiter(10, List.of(), new SimpleMeterRegistry());
+        AdmissionTransport transport = new AdmissionTransport(connections, false);
+        EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+        Reader reader = new Reader();
+        try {
+            Channel server = new ServerBootstrap()
+                    .group(loops)
+                    .channelFactory(transport.serverChannelFactory(false))
+                    .childHandler(reader)
+                    .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                    .sync()
+                    .channel();
+            int port = ((InetSocketAddress) server.localAddress()).getPort();
+            transport.httpAt(port);
+            try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                client.getOutputStream().write(new byte[LENGTH]);
+                int most = reader.most.get();
+                assertTrue(most <= 2 << 10, "read " + most + " bytes at a time");
+                assertEquals(LENGTH, reader.all);
+            }
+        } finally {
+            loops.shutdownGracefully().sync();
+        }
+    }
+}

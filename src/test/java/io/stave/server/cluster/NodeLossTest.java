@@ -1,0 +1,395 @@
+package io.stave.server.cluster;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.Node;
+import com.alipay.sofa.jraft.NodeManager;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.control.RecoveryProtocol;
+import io.stave.server.cluster.control.RecoveryProtocol.Loss;
+import io.stave.server.cluster.group.LeaderTracker;
+import io.stave.server.cluster.machine.Directories;
+import io.stave.server.cluster.members.StateProtocol;
+import io.stave.server.cluster.node.NodeDirectory;
+import io.stave.server.cluster.node.NodeFile;
+import io.stave.server.cluster.route.LocalShard;
+import io.stave.server.cluster.route.MemberSupervisor;
+import io.stave.server.cluster.route.Regions;
+import io.stave.server.cluster.wire.Fields;
+import io.stave.server.service.Command.Add;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ShardInfo;
+import io.stave.server.service.Transaction;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests that clusters recover from lost nodes and ignore nodes of other clusters. Each test has its own cluster. */
+@Timeout(600)
+class NodeLossTest extends TestNodes {
+
+    /** Two regions have gone on without a third, and without each other. */
+    @Test
+    void onlyOneOfTwoRecoveredPartsSurvives() throws Exception {
+        beginAnew();
+        ClusterService node = nodes.get(0);
+        String self = node.member().self().toString();
+        List<String> others = List.of("127.0.0.1:1:5", "127.0.0.1:2:6");
+        Struct begun = MembershipTest.ask(
+                node,
+                node,
+                RecoveryProtocol.BEGIN_EPOCH.name(),
+                Fields.of("epoch", 1, "members", List.of(self), "lost", others));
+        assertTrue(begun.containsFields("last"));
+        Struct smaller = Fields.of("epoch", 1, "members", List.of("a:1:5"), "lost", List.of(self, "b:2:6", "c:3:7"));
+        Struct unused = MembershipTest.ask(node, node, StateProtocol.STATE.name(), smaller);
+        assertFalse(node.health().problems().toString().contains("gone on without"));
+        Struct larger = Fields.of("epoch", 1, "members", others, "lost", List.of(self));
+        Struct unusedToo = MembershipTest.ask(node, node, StateProtocol.STATE.name(), larger);
+        until(() -> node.health().problems().toString().contains("gone on without this node"));
+    }
+
+    @Test
+    void restoredClusterForgetsTheOriginalNodes() throws Exception {
+        beginAnew();
+        Map<String, String> regions = new TreeMap<>(Map.of("127.0.0.1:1:5", "us"));
+        run(0, new Put(Regions.KEY, new Regions(0, "us", "127.0.0.2:1:6", regions).encode()));
+        Path backup = nodes.get(0).checkpoint().join().directory();
+        Path data = directory.resolve("restored");
+        var unused = io.stave.Stave.restore(backup, data.resolve("store"));
+        String address = "127.0.0.1:" + NetworkTest.freePort();
+        String invitation = ClusterBootstrap.create(data, address);
+        assertTrue(invitation.startsWith(address));
+        try (ClusterService restored = ClusterService.open(data, Map.of())) {
+            until(() -> restored.health().ready());
+            assertNull(restored.get(Regions.KEY, Consistency.QUORUM).join());
+        }
+    }
+
+    /** They answer at the addresses of the lost ones, and know nothing. */
+    @Test
+    @Tag("long")
+    void oneNodesDataSufficesIfTheOthersReturnEmpty() throws Exception {
+        beginAnew();
+        join();
+        join();
+        run(0, new Put(key("k"), "v".getBytes(US_ASCII)));
+        assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
+        List<ClusterService> lost = List.copyOf(nodes.subList(1, 3));
+        nodes.subList(1, 3).clear();
+        lost.forEach(ClusterService::close);
+        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
+            int node = 3;
+            for (ClusterService former : lost) {
+                ClusterBootstrap.join(directory.resolve("node" + node), client.invite(), address(former));
+                nodes.add(open(node++));
+            }
+            until(() -> {
+                nanosAhead += 1_000_000_000;
+                return nodes.get(0).shards().home().contact().isLost();
+            });
+            PeerId self = nodes.get(0).member().self();
+            Loss loss = client.recover(true);
+            assertEquals(List.of(self.getEndpoint().toString()), loss.nodes());
+            int sure = nodes.get(0).replicas(Consistency.QUORUM);
+            int voters = nodes.get(0).member().voters().size(); // one, unless the others have been quick
+            assertTrue(sure <= voters / 2 + 1, "a write is not sure of " + sure + " replicas now");
+        }
+        awaitReady(0);
+        assertEquals(1, once(0, new Add(key("counter"), 1)));
+        assertEquals(
+                "v",
+                new String(nodes.get(0).get(key("k"), Consistency.QUORUM).join().bytes(), US_ASCII));
+        // Those that were joining have nothing that the others could lack, and come in.
+        until(() -> nodes.stream().allMatch(node -> node.health().ready()));
+        until(() -> nodes.get(0).member().voters().size() == 3);
+    }
+
+    /** One of them was down when the other one came. */
+    @Test
+    @Tag("long")
+    void newerOfTwoSurvivorsWinsEvenIfNeverUpTogether() throws Exception {
+        foundFourAndStopTheLast();
+        ClusterBootstrap.join(directory.resolve("node4"), invitation, "127.0.0.1:" + NetworkTest.freePort());
+        ClusterService newer = open(4);
+        nodes.add(newer);
+        until(() -> newer.health().ready());
+        assertEquals(1, once(3, new Add(key("k"), 1)));
+        until(() -> newer.get(key("k"), Consistency.ONE).join() != null);
+        for (int i = 0; i < 3; i++) {
+            nodes.remove(0).close();
+        }
+        // The others may have elected it while they stopped, and as leader it would bring the older one up to date.
+        until(() -> newer.shards().home().contact().isLost());
+        nodes.add(open(3));
+        until(() -> recovery("node3", false).contains(address(newer) + " has joined while this node was away"));
+        until(() -> recovery("node4", true).isEmpty());
+        awaitReady(0);
+        assertEquals(2, once(0, new Add(key("k"), 1)));
+    }
+
+    /** The survivor has not heard of that. */
+    @Test
+    @Tag("long")
+    void removedNodeThatStillRunsCountsAsLost() throws Exception {
+        foundFourAndStopTheLast();
+        ClusterService removed = nodes.get(2);
+        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
+            until(() -> AdmissionTest.isRemoved(client, address(removed)));
+        }
+        until(() -> removed.health().problems().contains(NodeFile.State.REMOVED.reason()));
+        nodes.remove(0).close();
+        nodes.remove(0).close();
+        nodes.add(open(3));
+        until(() -> recovery("node3", true).isEmpty());
+        awaitReady(1);
+        assertEquals(1, once(1, new Add(key("k"), 1)));
+    }
+
+    /** The groups of a node share one store for their logs, which is closed when it has failed. */
+    @Test
+    @Tag("long")
+    void nodeReportsStatusEvenIfItsLogIsUnreadable() throws Exception {
+        foundTwoWithKeysInTwoShards();
+        nodes.remove(1).close();
+        ClusterService node = nodes.get(0);
+        until(() ->
+                node.shards().here().stream().allMatch(shard -> shard.member().leader() == null));
+        node.shards().here().forEach(shard -> shard.member().stop());
+        node.shards().home().context().node().log().close();
+        assertEquals(2, node.members().size());
+    }
+
+    /** A leader looks up the term of its last entry for each heartbeat, under a lock that a failure would keep. */
+    @Test
+    @Tag("long")
+    void groupsRecoverAfterTheirLogIsClosed() throws Exception {
+        foundTwoWithKeysInTwoShards();
+        nodes.forEach(node -> node.shards().home().context().node().log().close());
+        for (int i = 0; i < 20; i++) {
+            NamespacedKey key = key("k" + i);
+            until(() -> succeeds(() -> nodes.get(0).get(key, Consistency.QUORUM)));
+        }
+        for (int i = 0; i < 20; i++) {
+            Transaction put = Transaction.of(new Put(key("k" + i), new byte[1]));
+            until(() -> succeeds(() -> nodes.get(0).execute(put, Consistency.QUORUM)));
+        }
+    }
+
+    /** The same, if the disk has changed that entry. */
+    @Test
+    @Tag("long")
+    void leaderRecoversFromACorruptLastEntry() throws Exception {
+        beginAnew();
+        grow(2);
+        until(() -> leader().member().voters().size() == 2);
+        ClusterService leader = leader();
+        Path root = leader.shards().home().context().root();
+        String value = "what a disk is going to change";
+        nodes.remove(leader); // If it hangs, closing it would hang the build.
+        long unused = once(leader, new Put(key("k"), value.getBytes(US_ASCII)));
+        assertEquals(2, leader.replicas(2, 60_000).join());
+        damage(root.resolve("log"), value);
+        long index = leader.member().firstEntry() + leader.member().logEntries() - 1;
+        // Unless another entry has come behind it, or another node leads by now.
+        until(() -> !leader.shards().home().supervisor().damage().isEmpty()
+                || leader.member().applied() > index
+                || !leader.member().isLeader());
+        CompletableFuture.runAsync(() -> {
+                    try (leader) {
+                        assertEquals(1, once(leader, new Add(key("counter"), 1)));
+                    }
+                })
+                .get(1, TimeUnit.MINUTES);
+    }
+
+    private static void damage(Path store, String value) throws IOException {
+        try (DirectoryStream<Path> segments = Files.newDirectoryStream(store, "*.seg")) {
+            for (Path segment : segments) {
+                int place = Files.readString(segment, ISO_8859_1).lastIndexOf(value);
+                if (place >= 0) {
+                    try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+                        assertEquals(1, file.write(ByteBuffer.wrap(new byte[] {'#'}), place));
+                        return;
+                    }
+                }
+            }
+        }
+        throw new AssertionError("no segment has it");
+    }
+
+    private static boolean succeeds(Supplier<CompletableFuture<?>> request) {
+        try {
+            return request.get().handle((answer, failure) -> failure == null).join();
+        } catch (ServiceException e) {
+            return false;
+        }
+    }
+
+    /** With a tenth of a second, nodes that are far apart would elect for ever. */
+    @Test
+    @Tag("long")
+    void failedElectionsIncreaseTheTimeout() throws Exception {
+        beginAnew();
+        grow(2);
+        divide(2);
+        nodes.remove(1).close();
+        Node engine = NodeManager.getInstance()
+                .get("shard-2", nodes.get(0).shards().local(2).member().self());
+        until(() -> engine.getOptions().getElectionTimeoutMs() == 1_000);
+        nodes.add(open(1));
+        assertEquals(1, once(0, new Add(key("k"), 1)));
+    }
+
+    /** On a busy machine an election may take longer than a write waits. */
+    private void awaitReady(int node) {
+        until(() -> nodes.get(node).health().ready());
+    }
+
+    private void foundFourAndStopTheLast() throws Exception {
+        beginAnew();
+        grow(4);
+        until(() -> nodes.get(3).member().voters().size() == 4);
+        nodes.remove(3).close();
+    }
+
+    private void foundTwoWithKeysInTwoShards() throws Exception {
+        beginAnew();
+        grow(2);
+        divide(2);
+        for (int i = 0; i < 20; i++) {
+            assertEquals(1, once(0, new Add(key("k" + i), 1)));
+        }
+    }
+
+    /** Why a node refuses to go on without others; empty if it does not. */
+    private String recovery(String node, boolean confirmed) {
+        try (ClusterClient client = new ClusterClient(directory.resolve(node))) {
+            Loss unused = client.recover(confirmed);
+            return "";
+        } catch (ServiceException e) {
+            return e.getMessage();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** A member has lost what it needs to vote, though it answers. */
+    @Test
+    void clusterWithoutAQuorumCanBeRecovered() throws Exception {
+        beginAnew();
+        join();
+        assertEquals(1, once(0, new Add(key("k"), 1)));
+        assertEquals(2, nodes.get(0).replicas(2, 60_000).join());
+        nodes.remove(1).close();
+        until(() -> !nodes.get(0).member().hasLeader());
+        Path root = NodeDirectory.of(directory.resolve("node1"));
+        for (String part : List.of("log", "data", "votes", "snapshots")) {
+            Directories.delete(root.resolve(part));
+        }
+        nodes.add(open(1));
+        try (ClusterClient client = new ClusterClient(directory.resolve("node0"))) {
+            until(() -> {
+                nanosAhead += 1_000_000_000;
+                return nodes.get(0).shards().home().contact().silentMillis() > 30_000;
+            });
+            assertFalse(nodes.get(0).member().hasLeader());
+            assertTrue(client.recover(true).nodes().contains(address(nodes.get(0))));
+        }
+        awaitReady(0);
+        assertEquals(2, once(0, new Add(key("k"), 1)));
+        // While it catches up, it may hear that it once had more. Then it stops, and joins anew at its next start.
+        MemberSupervisor emptied = nodes.get(1).shards().home().supervisor();
+        until(() -> emptied.isStopped() || nodes.get(0).member().voters().size() == 2);
+        if (emptied.isStopped()) {
+            restart(1);
+        }
+        awaitReady(1);
+        until(() -> nodes.get(0).member().voters().size() == 2);
+        assertEquals(3, once(1, new Add(key("k"), 1)));
+    }
+
+    /** The group of all nodes still has a leader then. */
+    @Test
+    @Tag("long")
+    void shardThatLostItsMajorityCanBeRecovered() throws Exception {
+        beginAnew();
+        for (int node = 1; node < 5; node++) {
+            join();
+        }
+        divide(1);
+        assertEquals(1, once(0, new Add(key("counter"), 1)));
+        // All five have a replica at first. The map is written when only those are left that stay.
+        Supplier<List<PeerId>> placed =
+                () -> nodes.get(0).shards().map().shards().get(0).all();
+        until(() -> placed.get().size() == 3);
+        List<String> replicas = placed.get().stream()
+                .map(replica -> replica.getEndpoint().toString())
+                .toList();
+        assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
+        List<ClusterService> lost = nodes.stream()
+                .filter(node -> replicas.subList(0, 2).contains(address(node)))
+                .toList();
+        Path left = directory.resolve("node"
+                + nodes.indexOf(nodes.stream()
+                        .filter(node -> !lost.contains(node))
+                        .findFirst()
+                        .orElseThrow()));
+        nodes.removeAll(lost);
+        try (ClusterClient client = new ClusterClient(left)) {
+            assertThrows(ServiceException.class, () -> client.recover(true), "nothing is lost yet");
+            lost.forEach(ClusterService::close);
+            awaitSilence(2);
+            // What a leader has said last may be read when the engine has given up on it.
+            PeerId gone = placed.get().get(0);
+            for (ClusterService node : nodes) {
+                for (LocalShard shard : node.shards().here()) {
+                    until(() -> !shard.member().hasLeader());
+                    LeaderTracker known = shard.context().leadership();
+                    known.onLeaderElected(gone, known.term());
+                }
+            }
+            until(() -> nodes.stream().noneMatch(node -> node.shardList().get(0).isLed()));
+            // It is refused while the replica that is left counts on its leader.
+            until(() -> {
+                try {
+                    return client.recover(false).lost().size() == 2;
+                } catch (ServiceException e) {
+                    return false;
+                }
+            });
+            insist(() -> assertEquals(2, client.recover(true).lost().size()));
+        }
+        until(() -> nodes.get(0).shardList().get(0).isLed());
+        assertEquals(2, once(0, new Add(key("counter"), 1)));
+        until(() -> {
+            List<ShardInfo> shards = nodes.get(0).shardList();
+            return shards.size() == 1 && shards.get(0).voters() == 3;
+        });
+        assertEquals(3, once(1, new Add(key("counter"), 1)));
+    }
+}

@@ -1,0 +1,106 @@
+package io.stave.server.cluster;
+
+import com.alipay.sofa.jraft.util.Endpoint;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** A link to a node that can be stalled. As with TCP, data sent in the meantime is delivered later. */
+final class StallingLink implements AutoCloseable {
+
+    private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+    private boolean fails;
+    private volatile int bytesPerSecond;
+
+    StallingLink(Endpoint to) throws IOException {
+        start(() -> {
+            while (true) {
+                Socket near = server.accept();
+                Socket far = new Socket(to.getIp(), to.getPort());
+                sockets.add(near);
+                sockets.add(far);
+                start(() -> copy(near, far));
+                start(() -> copy(far, near));
+            }
+        });
+    }
+
+    private interface Work {
+        void run() throws IOException;
+    }
+
+    private static void start(Work work) {
+        Thread thread = new Thread(() -> {
+            try {
+                work.run();
+            } catch (IOException e) {
+                // One of the ends is closed.
+            }
+        });
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private void copy(Socket from, Socket to) throws IOException {
+        try (InputStream in = from.getInputStream();
+                OutputStream out = to.getOutputStream()) {
+            byte[] bytes = new byte[1 << 13];
+            for (int length = in.read(bytes); length >= 0; length = in.read(bytes)) {
+                awaitRepair();
+                out.write(bytes, 0, length);
+                int rate = bytesPerSecond;
+                if (rate > 0) {
+                    LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(length) / rate);
+                }
+            }
+            awaitRepair();
+        }
+    }
+
+    private synchronized void awaitRepair() throws IOException {
+        try {
+            while (fails) {
+                wait();
+            }
+        } catch (InterruptedException e) {
+            throw new IOException(e);
+        }
+    }
+
+    /** Where to connect to. */
+    Endpoint near() {
+        return new Endpoint("127.0.0.1", server.getLocalPort());
+    }
+
+    /** Limits each direction of each connection. */
+    void throttle(int rate) {
+        bytesPerSecond = rate;
+    }
+
+    synchronized void fail(boolean now) {
+        fails = now;
+        notifyAll();
+    }
+
+    @Override
+    public void close() {
+        fail(false);
+        try {
+            server.close();
+            for (Socket socket : sockets) {
+                socket.close();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

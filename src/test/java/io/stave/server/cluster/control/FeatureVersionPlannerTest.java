@@ -1,0 +1,46 @@
+package io.stave.server.cluster.control;
+
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.stave.server.cluster.group.FeatureVersions;
+import io.stave.server.service.ServiceException;
+import org.junit.jupiter.api.Test;
+
+/** Tests when the feature version is raised, and which nodes may join afterwards. */
+class FeatureVersionPlannerTest {
+
+    private final FeatureVersionPlanner planner = new FeatureVersionPlanner();
+
+    @Test
+    void versionIsRaisedOnceAllMembersSupportIt() {
+        ClusterModel cluster = new ClusterModel(3);
+        cluster.forms = FeatureVersions.FIRST;
+        assertEquals(new NodeStep.RaiseFeatureVersion(FeatureVersions.LATEST), planner.next(cluster.state()));
+        cluster.old.add(ClusterModel.node(3));
+        assertNull(planner.next(cluster.state()));
+        cluster.forms = 0;
+        assertEquals(new NodeStep.RaiseFeatureVersion(FeatureVersions.FIRST), planner.next(cluster.state()));
+    }
+
+    @Test
+    void versionIsNotRaisedWhileAMemberIsDown() {
+        ClusterModel cluster = new ClusterModel(3);
+        cluster.forms = FeatureVersions.FIRST;
+        cluster.silent.add(ClusterModel.node(3));
+        assertNull(planner.next(cluster.state()), "it may be given its earlier release again");
+        cluster.silent.clear();
+        cluster.regions = cluster.regions.changing(ClusterModel.node(4).toString());
+        assertNull(planner.next(cluster.state()));
+    }
+
+    @Test
+    void nodeWithOlderFeatureVersionCannotJoin() {
+        FeatureVersions forms = new FeatureVersions();
+        forms.agreed(FeatureVersions.LATEST);
+        assertDoesNotThrow(() -> FeatureVersionPlanner.check(forms, FeatureVersions.LATEST));
+        assertThrows(ServiceException.class, () -> FeatureVersionPlanner.check(forms, FeatureVersions.FIRST));
+    }
+}

@@ -1,0 +1,109 @@
+package io.stave.server.cluster.control;
+
+import static io.stave.server.cluster.control.ClusterModel.node;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.server.service.ServiceException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+/** Tests the validation of operator requests, and the errors for those that would endanger data. */
+class OperatorRequestsTest {
+
+    private static void assertRefused(String why, Executable wish) {
+        String message =
+                String.valueOf(assertThrows(ServiceException.class, wish).getMessage());
+        assertTrue(message.contains(why), message);
+    }
+
+    @Test
+    void lastNodeCannotBeRemoved() {
+        assertRefused("only copy", () -> OperatorRequests.requireRemovable(new ClusterModel(1).state(), node(1)));
+        ClusterModel cluster = new ClusterModel(1);
+        cluster.learners.add(node(2));
+        assertRefused("the only node that votes", () -> OperatorRequests.requireRemovable(cluster.state(), node(1)));
+        assertDoesNotThrow(() -> OperatorRequests.requireRemovable(cluster.state(), node(2)));
+    }
+
+    /** Else every write would wait for the one that is down, and the cluster could not even take that back. */
+    @Test
+    void nodeNeededForAMajorityCannotBeRemoved() {
+        ClusterModel cluster = new ClusterModel(3);
+        cluster.silent.add(node(2));
+        assertRefused(
+                "10.0.0.2:7380, which does not answer",
+                () -> OperatorRequests.requireRemovable(cluster.state(), node(3)));
+        assertDoesNotThrow(() -> OperatorRequests.requireRemovable(cluster.state(), node(2)));
+    }
+
+    @Test
+    void nodeIsDrainedOnlyIfAnotherCanTakeItsData() {
+        List<PeerId> voters = List.of(node(1), node(2));
+        List<String> first = OperatorRequests.addDraining(List.of(), node(1), voters);
+        assertEquals(List.of(node(1).toString()), first);
+        assertEquals(first, OperatorRequests.addDraining(first, node(1), voters), "somebody asks again");
+        assertRefused("add a node first", () -> OperatorRequests.addDraining(first, node(2), voters));
+    }
+
+    @Test
+    void nodeCanBeRemovedDuringARoleChange() {
+        ClusterModel cluster = new ClusterModel(3);
+        assertEquals(new NodeStep.Remove(node(2), "!"), OperatorRequests.remove(cluster.state(), node(2), "!"));
+        cluster.voters.remove(node(2));
+        cluster.regions = cluster.regions.changing(node(2).toString());
+        cluster.take(OperatorRequests.remove(cluster.state(), node(2), "!"));
+        assertEquals(List.of(), cluster.settle(new MembershipPlanner()), "it does not come back");
+    }
+
+    /** Of two nodes the other one would have to agree, and if it failed right then neither could lead any more. */
+    @Test
+    void leaderTransfersLeadershipBeforeRemoval() {
+        ClusterModel cluster = new ClusterModel(4);
+        cluster.silent.add(node(2));
+        assertEquals(new NodeStep.TransferLeadership(node(3)), OperatorRequests.remove(cluster.state(), node(1), "!"));
+        assertEquals(new NodeStep.Remove(node(2), "!"), OperatorRequests.remove(cluster.state(), node(2), "!"));
+    }
+
+    @Test
+    void concurrentRemovalsKeepAMajority() {
+        ClusterModel cluster = new ClusterModel(4);
+        cluster.silent.add(node(4));
+        OperatorRequests.requireRemovable(cluster.state(), node(2));
+        OperatorRequests.requireRemovable(cluster.state(), node(3));
+        cluster.take(OperatorRequests.remove(cluster.state(), node(2), "!"));
+        assertRefused("would wait for", () -> OperatorRequests.remove(cluster.state(), node(3), "!"));
+    }
+
+    /** Else a shard would give up its replicas here for some that cannot be made there. */
+    @Test
+    void unreachableRegionCannotBecomePrimary() {
+        ClusterModel cluster = new ClusterModel(3);
+        assertRefused("no node has named a region", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
+        cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu"));
+        List<Step> unused = cluster.settle(new MembershipPlanner());
+        assertRefused("there are nodes in eu, us", () -> OperatorRequests.makePrimary(cluster.state(), "mars"));
+        assertNull(OperatorRequests.makePrimary(cluster.state(), "us"));
+        assertEquals(
+                new NodeStep.SaveRegions(cluster.regions.withPrimary("eu")),
+                OperatorRequests.makePrimary(cluster.state(), "eu"));
+        cluster.silent.add(node(3));
+        assertRefused("10.0.0.3:7380 does not", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
+    }
+
+    /** Else nobody could have the shards, and the nodes would neither leave nor stay. */
+    @Test
+    void regionBeingRemovedCannotBecomePrimary() {
+        ClusterModel cluster = new ClusterModel(3);
+        cluster.places.putAll(Map.of(node(1), "us", node(2), "us", node(3), "eu"));
+        List<Step> unused = cluster.settle(new MembershipPlanner());
+        cluster.map = cluster.map.leaving(List.of(node(3).toString()));
+        assertRefused("are being removed", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
+    }
+}

@@ -1,0 +1,25 @@
+package io.stave.server.cluster.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.Struct;
+import io.stave.server.cluster.wire.Fields;
+import org.junit.jupiter.api.Test;
+
+class FeatureVersionsTest {
+
+    /** A leader of that release would else take all for nodes that know more than itself. */
+    @Test
+    void firstReleaseIsSentNoVersionNewerThanItsOwn() {
+        Struct said = FeatureVersions.encode(FeatureVersions.LATEST);
+        assertEquals(2, Fields.number(said, "forms"));
+        assertEquals(FeatureVersions.LATEST, FeatureVersions.decode(said));
+    }
+
+    @Test
+    void legacyVersionFieldIsCappedAtTheFirstRelease() {
+        assertEquals(0, FeatureVersions.decode(Fields.of()));
+        assertEquals(2, FeatureVersions.decode(Fields.of("forms", 2)));
+        assertEquals(2, FeatureVersions.decode(Fields.of("forms", 3)));
+    }
+}

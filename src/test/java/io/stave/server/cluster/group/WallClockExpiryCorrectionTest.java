@@ -1,0 +1,130 @@
+package io.stave.server.cluster.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.entity.Task;
+import io.stave.server.replica.WallClockExpiry;
+import io.stave.server.replica.codec.TransactionCodec;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Condition;
+import io.stave.server.service.ExpiryTimeBase;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests that an absolute expiry tracks the wall clock, whatever happens between the write and the entry that records
+ * it.
+ */
+class WallClockExpiryCorrectionTest extends TestLeader {
+
+    private static final long HOUR = 3_600_000;
+
+    private void append(Transaction transaction) {
+        var unused = appender.append(TransactionCodec.encode(transaction), transaction);
+    }
+
+    private void expireAt(long timeOfDay) {
+        append(Transaction.of(new Put(KEY, new byte[1], null, timeOfDay, Condition.NONE, false)));
+    }
+
+    private void setBehind(long millis) {
+        byte[] record = ByteBuffer.allocate(Long.BYTES).putLong(millis).array();
+        append(Transaction.of(new Put(ExpiryTimeBase.BEHIND, record)));
+    }
+
+    /** The pass that a leader makes once after each change of the time of day. */
+    private void correctAll() {
+        replica.correct(context.clock().millis(), WallClockExpiry.beginning())
+                .changes()
+                .forEach(this::append);
+    }
+
+    private void applyNext() {
+        Task entry = log.remove();
+        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, entry.getData());
+        replica.commit();
+        ((Proposal) entry.getDone()).applied(answer);
+    }
+
+    private void applyAll() {
+        while (!log.isEmpty()) {
+            applyNext();
+        }
+    }
+
+    @Test
+    void expiryIsCorrectedEvenIfThePassPrecedesItsRecord() {
+        setBehind(HOUR);
+        expireAt(5 * HOUR);
+        applyNext();
+        applyNext();
+        correctAll();
+        applyAll();
+        assertEquals(5 * HOUR, replica.get(KEY).expiry());
+    }
+
+    @Test
+    void passKeepsARecordReplacedAfterItWasRead() {
+        expireAt(4 * HOUR);
+        applyAll();
+        expireAt(5 * HOUR);
+        applyNext();
+        correctAll();
+        applyAll();
+
+        setBehind(HOUR);
+        applyAll();
+        correctAll();
+        applyAll();
+        assertEquals(5 * HOUR, replica.get(KEY).expiry());
+    }
+
+    /** This node has started with a log that was idle for long. A leader of that release would end the gap at once. */
+    @Test
+    void entriesUseWallClockTimeWithFirstReleaseNodes() {
+        context.node().forms().agreed(FeatureVersions.FIRST);
+        expireAt(Value.NEVER);
+        assertTrue(log.isEmpty(), "this machine's clock alone may be wrong");
+
+        long timeOfDay = knowTimeOfDay();
+        expireAt(Value.NEVER);
+        applyAll();
+        assertTrue(replica.time() >= timeOfDay);
+    }
+
+    @Test
+    void missedUpgradeDoesNotAdvanceTheLogTime() {
+        setBehind(HOUR);
+        applyAll();
+        long before = replica.time();
+        context.node().forms().agreed(FeatureVersions.FIRST);
+        long unused = knowTimeOfDay();
+        expireAt(Value.NEVER);
+        applyAll();
+        assertEquals(before, replica.time());
+    }
+
+    private long knowTimeOfDay() {
+        ClusterClock clock = context.node().clock();
+        clock.update(context.self(), List.of(context.self()));
+        return clock.millis();
+    }
+
+    @Test
+    void passDeletesTheRecordOfAKeyWithoutExpiry() {
+        expireAt(4 * HOUR);
+        applyAll();
+        expireAt(Value.NEVER);
+        applyAll();
+        correctAll();
+        applyAll();
+        assertNull(replica.get(KEY.due()));
+    }
+}

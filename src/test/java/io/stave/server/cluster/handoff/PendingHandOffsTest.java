@@ -1,0 +1,212 @@
+package io.stave.server.cluster.handoff;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.alipay.sofa.jraft.Status;
+import com.alipay.sofa.jraft.closure.ReadIndexClosure;
+import com.alipay.sofa.jraft.core.NodeImpl;
+import com.alipay.sofa.jraft.entity.PeerId;
+import com.alipay.sofa.jraft.error.RaftError;
+import com.alipay.sofa.jraft.util.Endpoint;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.BytesValue;
+import com.google.protobuf.Message;
+import io.stave.server.cluster.group.FeatureVersions;
+import io.stave.server.cluster.group.GroupContext;
+import io.stave.server.cluster.group.NodeContext;
+import io.stave.server.cluster.group.SimulatedMember;
+import io.stave.server.cluster.machine.NodeHost;
+import io.stave.server.cluster.node.HandOffStore.Item;
+import io.stave.server.cluster.route.LocalShard;
+import io.stave.server.cluster.route.Router;
+import io.stave.server.cluster.route.ShardClient;
+import io.stave.server.cluster.route.ShardMap;
+import io.stave.server.cluster.route.ShardSource;
+import io.stave.server.cluster.wire.PeerLink;
+import io.stave.server.replica.Replica;
+import io.stave.server.replica.codec.OutcomeCodec;
+import io.stave.server.replica.codec.TransactionCodec;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Delete;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.HandOff;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.Result;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests how a follower stores a hand-off, and what it returns while the leader has a later write that the follower
+ * lacks.
+ */
+class PendingHandOffsTest {
+
+    private static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, new byte[] {1});
+    private static final PeerId SELF = new PeerId("127.0.0.1", 1);
+
+    /** What the leader has acknowledged, and this node has not applied. */
+    private final List<byte[]> missed = new ArrayList<>();
+
+    private final List<Runnable> timers = new ArrayList<>();
+    private long nanos;
+    private NodeContext node;
+    private LocalShard shard;
+    private HandOffService handOffs;
+
+    private final NodeImpl engine = new NodeImpl("follower", SELF) {
+        @Override
+        public void readIndex(byte[] context, ReadIndexClosure done) {
+            done.run(missed.isEmpty() ? Status.OK() : new Status(RaftError.ETIMEDOUT, "behind"), 1, null);
+        }
+
+        @Override
+        public void shutdown() {}
+
+        @Override
+        public void join() {}
+    };
+
+    @BeforeEach
+    void keepAWrite(@TempDir Path directory) {
+        NodeHost real = NodeHost.of(directory);
+        node = SimulatedMember.node(
+                directory, fake(NodeHost.class, (proxy, method, given) -> switch (method.getName()) {
+                    case "nanos" -> nanos;
+                    case "after" -> timers.add((Runnable) given[1]);
+                    default -> method.invoke(real, given);
+                }));
+        GroupContext context = GroupContext.of(GroupContext.HOME, directory, SELF, node, () -> {});
+        context.leadership().onLeaderElected(new PeerId("127.0.0.1", 2), 1);
+        shard = new LocalShard(
+                context,
+                new ShardClient(this::acknowledge, GroupContext.HOME),
+                (group, log, listener, takesPart) -> {
+                    Replica replica = new Replica(directory.resolve("data"), log, Runnable::run);
+                    return SimulatedMember.of(
+                            group, replica, SimulatedMember.machine(group, replica, engine), engine, null);
+                },
+                () -> {},
+                () -> {});
+        ShardSource shards = fake(
+                ShardSource.class,
+                (proxy, method, given) -> method.getName().equals("map") ? ShardMap.UNSHARDED : shard);
+        HandOffPeers others = fake(
+                HandOffPeers.class, (proxy, method, given) -> method.getName().equals("answering") ? List.of() : null);
+        handOffs = new HandOffService(SELF, node, shards, others, new Router(shards), () -> true);
+
+        write(put("old"));
+        catchUp();
+        Item unused = node.handOffs()
+                .store()
+                .accept(
+                        SELF.toString(),
+                        shard.replica().handOff(put("kept"), shard.replica().time() + 1));
+        assertEquals("kept", get());
+    }
+
+    @AfterEach
+    void close() {
+        handOffs.close();
+        shard.close();
+    }
+
+    private static <T> T fake(Class<T> type, InvocationHandler answers) {
+        return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, answers));
+    }
+
+    private void acknowledge(Endpoint leader, Message request, long millis, PeerLink.Callback callback) {
+        missed.add(((BytesValue) request).getValue().toByteArray());
+        Attempt<Outcome> done =
+                Attempt.done(new Outcome(true, -1, List.of(Result.received(Result.Status.DONE, null, 0, 1))));
+        callback.accept(BytesValue.of(ByteString.copyFrom(OutcomeCodec.encode(done))), null);
+    }
+
+    private static Put put(String value) {
+        return new Put(KEY, value.getBytes(US_ASCII));
+    }
+
+    private void write(Command command) {
+        assertTrue(handOffs.execute(Transaction.of(command), Consistency.QUORUM).isDone(), "it waits for no replica");
+    }
+
+    private String get() {
+        Value value = handOffs.get(KEY).join();
+        return value == null ? null : new String(value.bytes(), US_ASCII);
+    }
+
+    private void letAMinutePass() {
+        nanos += TimeUnit.MINUTES.toNanos(1);
+        List<Runnable> due = List.copyOf(timers);
+        timers.clear();
+        due.forEach(Runnable::run);
+    }
+
+    private void catchUp() {
+        Replica replica = shard.replica();
+        for (byte[] entry : missed) {
+            TransactionCodec.stamp(entry, replica.time() + 1_000);
+            Attempt<Outcome> unused = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+            replica.commit();
+        }
+        missed.clear();
+        letAMinutePass();
+        letAMinutePass();
+    }
+
+    @Test
+    void handOffIsVisibleUntilTheLaterWriteIsApplied() {
+        write(put("later"));
+        assertEquals(0, node.handOffs().store().waitingCount(), "or it might be applied over the later one");
+        for (int minute = 0; minute < 3; minute++) {
+            assertEquals("kept", get());
+            letAMinutePass();
+        }
+        catchUp();
+        assertEquals("later", get());
+        assertEquals(List.of(), timers);
+    }
+
+    /** Such a node may get a copy, lead the group, or apply the entry. */
+    @Test
+    void handOffUsesTheOldFormatWithFirstReleaseNodes() {
+        node.forms().agreed(FeatureVersions.KNOWN_VERSIONS - 1);
+        assertEquals(HandOff.NO_VERSION, takeAlone().known());
+        node.forms().agreed(FeatureVersions.KNOWN_VERSIONS);
+        assertEquals(shard.replica().state().version(), takeAlone().known());
+    }
+
+    private HandOff takeAlone() {
+        assertTrue(shard.contact().isProbeDue());
+        nanos += TimeUnit.MINUTES.toNanos(1);
+        Outcome outcome =
+                handOffs.execute(Transaction.of(put("alone")), Consistency.ONE).join();
+        assertEquals(Result.Status.HANDED_OFF, outcome.result().status());
+        return node.handOffs().store().get(KEY).write();
+    }
+
+    @Test
+    void laterDeleteAlsoSupersedesAHandOff() {
+        write(new Delete(KEY));
+        assertEquals("kept", get());
+        catchUp();
+        assertNull(get());
+    }
+}

@@ -1,0 +1,22 @@
+package io.stave.server.cluster.node;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+
+class RemoteLogPositionsTest {
+
+    /** A write that it takes alone would replace a lock that was given meanwhile. */
+    @Test
+    void positionsReceivedWhileCutOffAreIgnored() {
+        RemoteLogPositions logs = new RemoteLogPositions();
+        assertEquals(0, logs.time(2));
+        logs.update(2, 10_000, 0, 7, false);
+        long time = logs.time(2);
+        logs.update(2, 20_000, 0, 9, true);
+        assertEquals(7, logs.version(2));
+        assertEquals(time, logs.time(2));
+        logs.update(2, 30_000, 0, 9, false);
+        assertEquals(9, logs.version(2));
+    }
+}

@@ -1,0 +1,165 @@
+package io.stave.server.cluster.route;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.stave.server.cluster.TestNodes;
+import io.stave.server.cluster.group.FeatureVersions;
+import io.stave.server.cluster.group.Proposal;
+import io.stave.server.cluster.machine.NodeHost;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Add;
+import io.stave.server.service.Command.Get;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.Procedure.Call;
+import io.stave.server.service.ProcedureContract;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Value;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests that a script takes effect exactly once, even if the outcome of its first attempt is unknown. */
+@Timeout(600)
+class ProcedureClientTest extends TestNodes {
+
+    private LocalShard home;
+
+    @BeforeEach
+    void serve() {
+        nodes.get(0).serve(ProcedureContract.PROCEDURE);
+        home = nodes.get(0).shards().home();
+        until(() -> nodes.get(0).health().ready());
+        // Agreeing on them is a write that listeners hear. Before it, receipts expire by the time of day, which the log
+        // is ahead of when a test has had the process stand still.
+        until(() -> home.context().node().forms().has(FeatureVersions.LATEST));
+    }
+
+    private Deadline deadline() {
+        return Deadline.in(60_000, home.machine());
+    }
+
+    /** Sends a call whose first answer is lost, when something else has been done with it. */
+    private String call(Call call, Function<List<Call>, CompletableFuture<?>> firstTime) {
+        ShardHandle losing = (ShardHandle) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {ShardHandle.class}, (proxy, method, arguments) -> {
+                    @SuppressWarnings("unchecked")
+                    List<Call> calls = (List<Call>) arguments[0];
+                    return calls.get(0).isRepeated()
+                            ? home.call(calls, deadline())
+                            : firstTime.apply(calls).thenApply(done -> {
+                                throw Proposal.unknown("the test loses it");
+                            });
+                });
+        return new String(
+                ProcedureClient.callOnce(() -> losing, List.of(call), deadline())
+                        .join()
+                        .get(0),
+                UTF_8);
+    }
+
+    private static Call count(NamespacedKey key, Command... more) {
+        return ProcedureContract.call(List.of(key), data -> {
+            long number = data.execute(List.of(new Add(key, 1))).result().number();
+            var unused = data.execute(List.of(more));
+            return Long.toString(number);
+        });
+    }
+
+    private Value get(NamespacedKey key) {
+        return nodes.get(0).get(key, Consistency.QUORUM).join();
+    }
+
+    @Test
+    void retryOfAnAppliedScriptReturnsTheOriginalResult() {
+        assertEquals("1", call(count(key("done")), calls -> home.call(calls, deadline())));
+        assertEquals("1", new String(get(key("done")).bytes(), UTF_8));
+    }
+
+    @Test
+    void delayedAttemptIsIgnoredAfterANoOpRetry() {
+        NamespacedKey wanted = key("wanted");
+        Call takes = ProcedureContract.call(List.of(wanted), data -> {
+            boolean isThere = data.execute(List.of(new Get(wanted))).result().value() != null;
+            var unused = data.execute(isThere ? List.of(new Add(key("taken"), 1)) : List.of());
+            return String.valueOf(isThere);
+        });
+        List<Call> late = new ArrayList<>();
+        assertEquals("false", call(takes, calls -> CompletableFuture.completedFuture(late.addAll(calls))));
+        var unused = nodes.get(0)
+                .execute(Transaction.of(new Put(wanted, new byte[1])), Consistency.QUORUM)
+                .join();
+        var unusedToo = home.call(late, deadline()).join();
+        assertNull(get(key("taken")));
+    }
+
+    @Test
+    void deleteOnlyScriptIsAcceptedWhenDisksAreFull() {
+        NamespacedKey lock = key("released");
+        long unused = nodes.get(0)
+                .execute(Transaction.of(new Put(lock, new byte[1])), Consistency.QUORUM)
+                .join()
+                .result()
+                .version();
+        List<Boolean> frees = new CopyOnWriteArrayList<>();
+        nodes.get(0)
+                .listen(
+                        (transaction, outcome) -> {
+                            if (transaction.commands().size() == 2) { // the delete and its receipt
+                                frees.add(transaction.onlyFreesSpace());
+                            }
+                        },
+                        null);
+        Call releases = ProcedureContract.call(
+                List.of(lock),
+                data -> String.valueOf(
+                        data.execute(List.of(new Command.Delete(lock))).applied()));
+        var unusedToo = nodes.get(0).call(List.of(releases)).join();
+        until(() -> !frees.isEmpty());
+        assertEquals(List.of(true), frees);
+    }
+
+    @Test
+    void callIsNotRetriedAfterAProcessPause() {
+        AtomicInteger tries = new AtomicInteger();
+        NodeHost frozen = (NodeHost) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {NodeHost.class}, (proxy, method, arguments) -> {
+                    nanosAhead += method.getName().equals("after") ? TimeUnit.MINUTES.toNanos(3) : 0;
+                    return method.invoke(home.machine(), arguments);
+                });
+        CompletableFuture<Object> answer = Retry.until(
+                Deadline.ofRequest(frozen),
+                () -> CompletableFuture.completedFuture(
+                        tries.getAndIncrement() == 0 ? Attempt.retry() : Attempt.done("sent")),
+                () -> Proposal.unknown("too late"));
+        assertThrows(CompletionException.class, answer::join);
+        assertEquals(1, tries.get());
+    }
+
+    @Test
+    void lockIsNotGrantedByALateResponse() {
+        NamespacedKey lock = key("lock");
+        Call takes = count(lock, new SetExpiry(lock, Command.in(3_600_000), SetExpiry.When.ALWAYS));
+        CompletionException failure =
+                assertThrows(CompletionException.class, () -> call(takes, calls -> home.call(calls, deadline())));
+        assertEquals(
+                Reason.OUTCOME_UNKNOWN, RemoteShard.toServiceException(failure).reason());
+        assertEquals("1", new String(get(lock).bytes(), UTF_8));
+    }
+}

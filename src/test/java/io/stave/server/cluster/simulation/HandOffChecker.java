@@ -1,0 +1,144 @@
+package io.stave.server.cluster.simulation;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.server.cluster.simulation.History.Applied;
+import io.stave.server.cluster.simulation.History.Group;
+import io.stave.server.service.Command.Delete;
+import io.stave.server.service.HandOff;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.Value;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that each hand-off reaches the log, and never overwrites a newer write or a conditional write made in the
+ * meantime.
+ */
+final class HandOffChecker {
+
+    /** The times of two logs, and of a log and a node that is cut off, come apart by less. */
+    private static final long MAX_SKEW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    /** For so long at least a node has not reached the others when it takes a write. */
+    private static final long ALONE = TimeUnit.SECONDS.toNanos(5);
+
+    /** For so long a client may wait until another node has a copy of what was taken. */
+    private static final long COPYING = TimeUnit.MILLISECONDS.toNanos(1_000);
+
+    /** The place of a node of which nobody knows when it took a write. */
+    private static final PeerId UNKNOWN_NODE = new PeerId();
+
+    /**
+     * A write of a key.
+     *
+     * @param time when it began to exist
+     * @param place of the node that took it alone; null if the log had it at once
+     */
+    private record Write(Applied entry, long time, @Nullable PeerId place) {}
+
+    private final Cluster cluster;
+    private final Clients clients;
+    private final History history;
+
+    /** The requests that were answered so, by their numbers. */
+    private final Map<Integer, Request> taken = new HashMap<>();
+
+    private final Map<NamespacedKey, List<Write>> writes = new HashMap<>();
+    private final Set<Integer> seen = new HashSet<>();
+
+    HandOffChecker(Cluster cluster, Clients clients, History history) {
+        this.cluster = cluster;
+        this.clients = clients;
+        this.history = history;
+        clients.requests.stream().filter(Request::isHandedOff).forEach(request -> taken.put(request.number, request));
+    }
+
+    void check() {
+        Set<Integer> known = new HashSet<>();
+        for (Applied entry : history.all) {
+            if (entry.transaction().idempotency() != null
+                    && !(entry.transaction().commands().get(0) instanceof HandOff)
+                    && !known.add(Clients.number(entry.transaction()))) {
+                continue; // It was answered as before.
+            }
+            if (entry.transaction().commands().get(0) instanceof HandOff handOff) {
+                Request request = taken.get(History.number(handOff));
+                if (request == null && entry.isDone()) {
+                    add(
+                            handOff.key(),
+                            new Write(entry, entry.appended(), UNKNOWN_NODE)); // Its client was not answered.
+                } else if (request != null && seen.add(request.number)) { // or it was sent again
+                    check(entry, handOff, request);
+                }
+            } else if (entry.isDone() || entry.transaction().commands().get(0) instanceof Delete) {
+                add(entry.transaction().commands().get(0).key(), new Write(entry, entry.appended(), null));
+            }
+        }
+        taken.values().forEach(this::checkArrived);
+    }
+
+    private void add(NamespacedKey key, Write write) {
+        writes.computeIfAbsent(key, unused -> new ArrayList<>()).add(write);
+    }
+
+    private void check(Applied entry, HandOff handOff, Request request) {
+        List<Write> before = writes.getOrDefault(handOff.key(), List.of());
+        if (!entry.isDone()) {
+            // A node does not know what it has missed of a key that has moved.
+            long known = entry.group() == history.groups.get(0) ? request.appliedBefore : 0;
+            if (before.stream()
+                    .noneMatch(write -> write.entry.index() > known || write.entry.group() != entry.group())) {
+                throw new Violation("a write that a node took alone gives way to nothing new, but "
+                        + entry.answer().get().result().number() + " at entry " + entry.index() + ": " + request + " "
+                        + handOff + " " + known);
+            }
+            return;
+        }
+        for (Write write : before) {
+            // Two nodes that are both alone do not know what time it is for the other.
+            boolean isComparable = write.place == null || write.place.equals(request.place);
+            if (isComparable && write.time > request.ended + MAX_SKEW_NANOS) {
+                throw new Violation("a write that a node took alone has replaced one that came "
+                        + (write.time - request.ended) / 1_000_000 + " ms later, at entry "
+                        + write.entry.index() + " of "
+                        + write.entry.transaction().commands().get(0) + ": " + request + " " + handOff);
+            }
+        }
+        Value found = entry.group().value(handOff.key(), entry.index() - 1);
+        if (found != null && found.isConditional() && isUnknown(found, entry.group(), request)) {
+            throw new Violation("a write that a node took alone has replaced entry " + found.version()
+                    + ", which was put under a condition: " + request);
+        }
+        add(handOff.key(), new Write(entry, request.ended - COPYING, request.place));
+    }
+
+    /** Whether a node that took a write alone cannot have heard of a value. */
+    private static boolean isUnknown(Value value, Group group, Request request) {
+        return request.appliedAfter > 0
+                ? value.version() > request.appliedAfter
+                : value.version() >= group.log.first()
+                        && group.log.entry(value.version()).appended() > request.begun - ALONE;
+    }
+
+    /** It is in the log, unless the same node has a later one of the key, which another one may have taken. */
+    private void checkArrived(Request request) {
+        boolean isReplaced = clients.requests.stream()
+                .anyMatch(other -> other != request
+                        && !other.transaction.onlyReads()
+                        && (other.place.equals(request.place) || other.isHandedOff())
+                        && other.key().equals(request.key())
+                        && other.ended >= request.begun);
+        boolean isLost = request.outcome != null && request.outcome.result().number() > 1
+                ? cluster.hasLostDisk(request.begun)
+                : cluster.hasLostDisk(request.place, request.begun);
+        if (!seen.contains(request.number) && !isReplaced && !isLost) {
+            throw new Violation("a write that a node took alone is lost: " + request);
+        }
+    }
+}

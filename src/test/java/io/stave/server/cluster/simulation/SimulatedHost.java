@@ -1,0 +1,201 @@
+package io.stave.server.cluster.simulation;
+
+import com.alipay.sofa.jraft.entity.PeerId;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.engine.io.CrashState;
+import io.stave.engine.io.Fault;
+import io.stave.engine.io.SimulatedDirectory;
+import io.stave.server.cluster.machine.NodeHost;
+import io.stave.server.cluster.node.HandOffStore;
+import io.stave.server.cluster.simulation.RaftStorage.Snapshot;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The simulated host of a node: its own clocks, a disk, and a process that may die at any time. */
+final class SimulatedHost {
+
+    /** What a replica has on the disk: its data, and the engine's log. */
+    static final class Files {
+        final List<PeerId> members;
+        final RaftStorage log;
+        SimulatedDirectory data;
+
+        Files(List<PeerId> members, Snapshot begin) {
+            this.members = members;
+            log = new RaftStorage(begin);
+            data = begin.data().afterCrash(CrashState.everything());
+        }
+    }
+
+    private static final List<Fault> FAULTS = List.of(Fault.EIO, Fault.SHORT_WRITE, Fault.EIO_LATE);
+
+    /** Clocks run apart by up to two tenths of a thousandth, as those of real machines do. */
+    private static final double MAX_DRIFT = 2e-4;
+
+    private final World world;
+    private final double speed;
+
+    /** What the node has taken while nobody led. */
+    SimulatedDirectory handOffs = new SimulatedDirectory();
+
+    /** By the number of the group. */
+    final TreeMap<Integer, Files> files = new TreeMap<>();
+
+    /** Whether the disk has no space left. */
+    boolean isFull;
+
+    /** Whether its disk fails when it copies the next snapshot. */
+    boolean failsToCopy;
+
+    /** By how much the time of day is wrong here. */
+    long wrongMillis;
+
+    /** Whether it was ever set. */
+    boolean wasSet;
+
+    /** The monotonic clock at the beginning of the world. */
+    private long nanosBefore;
+
+    private long pausedUntil;
+    private @Nullable Process process;
+
+    SimulatedHost(World world) {
+        this.world = world;
+        this.speed = 1 + MAX_DRIFT * (2 * world.random.nextDouble() - 1);
+        this.nanosBefore = TimeUnit.SECONDS.toNanos(world.random.nextInt(1_000_000));
+    }
+
+    /** The process that runs here, if one does. */
+    @Nullable
+    Process process() {
+        return process;
+    }
+
+    void run(@Nullable Process next) {
+        process = next;
+    }
+
+    /** Nothing is done here for a while, and all that was to be done is done then. */
+    void pause(long millis) {
+        pausedUntil = Math.max(pausedUntil, world.now() + TimeUnit.MILLISECONDS.toNanos(millis));
+    }
+
+    boolean isPaused() {
+        return world.now() < pausedUntil;
+    }
+
+    /** Does something for a process in so many nanoseconds by the clock here, if it still runs then. */
+    void after(Process owner, long nanos, Runnable action) {
+        world.after((long) (nanos / speed), () -> now(owner, action));
+    }
+
+    private void now(Process owner, Runnable action) {
+        if (process != owner) {
+            return;
+        }
+        if (isPaused()) {
+            // Its threads go on in any order.
+            world.after(pausedUntil - world.now() + world.delay(0, 100_000), () -> now(owner, action));
+        } else {
+            action.run();
+        }
+    }
+
+    /** The monotonic clock. */
+    long nanos() {
+        return nanosBefore + (long) (world.now() * speed);
+    }
+
+    /** It begins anew when the machine does. */
+    void reboot() {
+        nanosBefore -= nanos() - TimeUnit.SECONDS.toNanos(10);
+    }
+
+    /** One of the next calls fails that write data. */
+    void failDisk(Random random) {
+        failsToCopy = true;
+        List<Files> all = List.copyOf(files.values());
+        all.get(random.nextInt(all.size()))
+                .data
+                .failAt(1 + random.nextInt(5), FAULTS.get(random.nextInt(FAULTS.size())));
+    }
+
+    /** An empty disk takes the place of the one that was there, and gets the data from others. */
+    void loseDisk(Map<Integer, Files> next) {
+        files.clear();
+        files.putAll(next);
+        handOffs = new SimulatedDirectory();
+    }
+
+    /** The writes that wait on the disk for a leader. */
+    List<String> waiting() {
+        SimulatedDirectory copy = handOffs.afterCrash(CrashState.everything());
+        try (HandOffStore store =
+                new HandOffStore(Path.of("copy"), 1 << 20, (path, options) -> Process.store(copy, options))) {
+            store.open();
+            return store.waiting(null, 9).stream()
+                    .map(item ->
+                            "taken by " + item.node() + " at " + item.write().taken())
+                    .toList();
+        }
+    }
+
+    /** What the machine asks for the time, and to be woken, for a process. */
+    NodeHost machine(Process owner) {
+        return new NodeHost() {
+            @Override
+            public long millis() {
+                return Cluster.EPOCH_MILLIS + world.millis() + wrongMillis;
+            }
+
+            @Override
+            public long nanos() {
+                return SimulatedHost.this.nanos();
+            }
+
+            @Override
+            public void schedule(long millis, Runnable step) {
+                SimulatedHost.this.after(owner, TimeUnit.MILLISECONDS.toNanos(millis), step);
+            }
+
+            @Override
+            public <T extends @Nullable Object> void completeOnTimeout(
+                    CompletableFuture<T> answer, long millis, T otherwise) {
+                schedule(millis, () -> answer.complete(otherwise));
+            }
+
+            @Override
+            public boolean exists(Path path) {
+                return true; // An empty directory does no harm.
+            }
+
+            private boolean isOpened;
+
+            @Override
+            public Stave open(Path directory, Options options) {
+                if (isOpened) {
+                    handOffs = handOffs.crash(CrashState.everything()); // It has failed.
+                }
+                isOpened = true;
+                return Process.store(handOffs, options);
+            }
+
+            @Override
+            public long usableBytes() {
+                return isFull ? 1 << 20 : 1L << 40;
+            }
+
+            @Override
+            public long totalBytes() {
+                return 1L << 40;
+            }
+        };
+    }
+}

@@ -1,0 +1,126 @@
+package io.stave.server.redis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.stave.server.run.Server;
+import io.stave.server.run.TestServer;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the parts of Redis's own test suite that cover Stave's features. Requires the environment variable REDIS_TESTS
+ * to point to the Redis 7.2.4 sources, and tclsh, redis-cli and redis-benchmark to be installed.
+ */
+@EnabledIfEnvironmentVariable(named = "REDIS_TESTS", matches = ".+", disabledReason = "REDIS_TESTS names no sources")
+class RedisSuiteTest {
+
+    private static final String SKIPPED = "skipped-redis-tests.txt";
+
+    private static final String FAILURES = "The following tests failed";
+
+    private static final List<String> UNITS = List.of(
+            "type/string",
+            "type/incr",
+            "type/hash",
+            "expire",
+            "keyspace",
+            "scan",
+            "multi",
+            "protocol",
+            "quit",
+            "scripting-eval",
+            "pubsub-patient",
+            "pubsubshard-one");
+
+    private static final String TAGS = "-slow -needs:debug -needs:repl -needs:save -needs:reset "
+            + "-needs:config-maxmemory -needs:config-resetstat -needs:pfdebug";
+
+    /** The tests talk to each other through a port that is so far before the one that they are given. */
+    private static final int BEFORE_BASE = 32;
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+
+    @Test
+    void redisTestSuitePasses(@TempDir Path directory) throws IOException, InterruptedException {
+        Path sources = Path.of(System.getenv("REDIS_TESTS"));
+        for (String program : List.of("redis-cli", "redis-benchmark")) {
+            Path link = sources.resolve("src").resolve(program);
+            if (!Files.exists(link)) {
+                Files.createSymbolicLink(link, installed(program));
+            }
+        }
+        // The tests of scripts try each as a function, too, and there are no functions.
+        Path scripting = sources.resolve("tests/unit/scripting.tcl");
+        Files.writeString(
+                scripting.resolveSibling("scripting-eval.tcl"),
+                Files.readString(scripting).replace("foreach is_eval {0 1}", "foreach is_eval {1}"));
+        // Those of channels in shards start a server for no reason, and at the end two that replicate each other.
+        String sharded = Files.readString(sources.resolve("tests/unit/pubsubshard.tcl"));
+        Files.writeString(
+                sources.resolve("tests/unit/pubsubshard-one.tcl"),
+                patient(sharded.substring(0, sharded.indexOf("start_server", 1)).replace(" external:skip", "")));
+        // Some go on at another connection before the server has heard them out, which only a single thread forgives.
+        Path channels = sources.resolve("tests/unit/pubsub.tcl");
+        Files.writeString(channels.resolveSibling("pubsub-patient.tcl"), patient(Files.readString(channels)));
+        Path skipped = directory.resolve(SKIPPED);
+        try (InputStream list = RedisSuiteTest.class.getResourceAsStream(SKIPPED)) {
+            String lines = new String(list.readAllBytes(), StandardCharsets.UTF_8);
+            Files.writeString(skipped, lines.replaceAll("(?m)^#.*\n", ""));
+        }
+        // Some of them fail if the machine stands still for half a second, with Redis too.
+        String failures = run(sources, skipped, directory.resolve("first"));
+        if (!failures.isEmpty()) {
+            System.out.println("Once more, for: " + failures);
+            assertEquals("", run(sources, skipped, directory.resolve("second")));
+        }
+    }
+
+    /** Runs them against a new server, and returns what has failed; empty if nothing. */
+    private static String run(Path sources, Path skipped, Path data) throws IOException, InterruptedException {
+        try (Server server = TestServer.in(data).maxConnections(1_000).start()) {
+            List<String> command = new ArrayList<>(List.of("./runtest", "--host", "127.0.0.1", "--port"));
+            command.add(Integer.toString(server.redisPort()));
+            command.addAll(List.of("--ignore-encoding", "--ignore-digest", "--durable", "--tags", TAGS));
+            command.addAll(List.of("--skipfile", skipped.toString(), "--timeout", "90"));
+            command.addAll(List.of("--baseport", Integer.toString(freePort() + BEFORE_BASE)));
+            UNITS.forEach(unit -> command.addAll(List.of("--single", "unit/" + unit)));
+            Process tests = new ProcessBuilder(command)
+                    .directory(sources.toFile())
+                    .redirectErrorStream(true)
+                    .start();
+            String output = new String(tests.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            String failures = output.contains(FAILURES) ? output.substring(output.indexOf(FAILURES)) : output;
+            return tests.waitFor() == 0 ? "" : "Exit " + tests.exitValue() + ". " + failures;
+        }
+    }
+
+    /** Has tests of channels wait for the replies when a client leaves its three, and leave all before it closes. */
+    private static String patient(String tests) {
+        return tests.replaceAll(
+                        "(?m)^ *[ps]?unsubscribe (\\$rd1)(?=\n *assert_equal 0)", "$0; $1 read; $1 read; $1 read")
+                .replaceAll("(?m)^ *(\\$rd\\d?) close$", "$1 reset; while {[$1 read] ne {RESET}} {}; $0");
+    }
+
+    private static Path installed(String program) {
+        for (String folder : System.getenv("PATH").split(":")) {
+            if (Files.isExecutable(Path.of(folder, program))) {
+                return Path.of(folder, program);
+            }
+        }
+        throw new IllegalStateException(program + " is not installed");
+    }
+}

@@ -1,0 +1,213 @@
+package io.stave.server.replica;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.server.replica.codec.TransactionCodec;
+import io.stave.server.service.Attempt;
+import io.stave.server.service.ChildShard;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Divide;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.RaiseVersions;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Condition;
+import io.stave.server.service.ExpiryTimeBase;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.Result;
+import io.stave.server.service.Slots;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Value;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the state that a child shard inherits from its parent in addition to the keys. */
+class SplitTest {
+
+    private static final long NOW = 1_800_000_000_000L;
+    private static final long HOUR = 3_600_000;
+
+    private static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, new byte[] {1});
+    private static final Put PUT = new Put(KEY, new byte[1]);
+    private static final Divide DIVIDE = new Divide(2, Slots.ALL, List.of("a"));
+
+    @TempDir
+    private Path directory;
+
+    private Replica open(String name) {
+        return new Replica(directory.resolve(name), unused -> new CompletableFuture<>(), Runnable::run);
+    }
+
+    /** Makes a replica of the new shard from what the parent has now. */
+    private Replica child(Replica parent, String name) {
+        var unused = parent.checkpoint(directory.resolve(name));
+        ReplicaState.inherit(directory.resolve(name), parent.offspring().get(0));
+        return open(name);
+    }
+
+    /** Applies a command with its times as a leader gives them to the log. */
+    private static Result apply(Replica replica, Command command) {
+        byte[] entry = TransactionCodec.encode(
+                Transaction.of(command).at(replica.state().times(NOW)));
+        TransactionCodec.stamp(entry, NOW);
+        Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        replica.commit();
+        return answer.get().result();
+    }
+
+    private static void tick(Replica replica, long time) {
+        byte[] entry = TransactionCodec.encode(new Transaction(List.of(), List.of(), false, null));
+        TransactionCodec.stamp(entry, time);
+        Attempt<Outcome> unused = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
+        replica.commit();
+    }
+
+    /** Writes the key as a leader does after so many recoveries, and returns its version. */
+    private static long write(Replica replica, long epoch) {
+        if (replica.state().epoch() < epoch) {
+            apply(replica, new RaiseVersions(epoch));
+        }
+        return apply(replica, PUT).version();
+    }
+
+    private static Put behind(long millis) {
+        return new Put(
+                ExpiryTimeBase.BEHIND,
+                ByteBuffer.allocate(Long.BYTES).putLong(millis).array());
+    }
+
+    @Test
+    void recoveryThatLosesASplitExceedsTheChildsVersions() {
+        try (Replica parent = open("parent");
+                Replica survivor = open("survivor")) {
+            long before = write(parent, 1);
+            assertEquals(before, write(survivor, 1));
+            apply(parent, DIVIDE);
+            long lost;
+            try (Replica child = child(parent, "child")) {
+                lost = write(child, 1);
+            }
+            long next = write(survivor, 2);
+            assertTrue(before < lost && lost < next, before + ", then " + lost + ", then " + next);
+        }
+    }
+
+    @Test
+    void childInheritsTheWallClockOffset() {
+        try (Replica parent = open("parent")) {
+            apply(parent, behind(-2 * HOUR));
+            long soon = parent.state().timeOfDay(NOW) + HOUR;
+            apply(parent, new Put(KEY, new byte[1], null, soon, Condition.NONE, false));
+            apply(parent, DIVIDE);
+            try (Replica child = child(parent, "child")) {
+                long shown = child.get(KEY).expiry();
+                apply(child, new SetExpiry(KEY, soon + 1, SetExpiry.When.ALWAYS));
+                assertNotNull(child.get(KEY), "it has an hour to live");
+                assertEquals(soon, shown);
+            }
+        }
+    }
+
+    @Test
+    void childReplicasStartEqualDespiteLaterParentChanges() {
+        try (Replica parent = open("parent")) {
+            apply(parent, behind(HOUR));
+            write(parent, 1);
+            apply(parent, DIVIDE);
+            try (Replica early = child(parent, "early")) {
+                apply(parent, behind(2 * HOUR));
+                apply(parent, new RaiseVersions(2));
+                try (Replica late = child(parent, "late")) {
+                    assertEquals(early.state(), late.state());
+                    assertEquals(early.digest(), late.digest());
+                }
+            }
+        }
+    }
+
+    /** Members of that release make their replicas from the same entry, and all have to be equal. */
+    @Test
+    void firstReleaseSplitInheritsNothing() {
+        try (Replica parent = open("parent")) {
+            apply(parent, behind(HOUR));
+            write(parent, 1);
+            Result divided = apply(parent, new Divide(2, Slots.ALL, List.of("a"), false));
+            assertArrayEquals(
+                    HexFormat.of().parseHex("000000000000400061"),
+                    parent.get(ChildShard.key(2)).bytes());
+            try (Replica child = child(parent, "child")) {
+                assertEquals(divided.version(), child.applied());
+                assertNull(child.get(RaiseVersions.KEY));
+                assertNull(child.get(ExpiryTimeBase.BEHIND));
+            }
+        }
+    }
+
+    @Test
+    void lateReplicaHasAKeyWhoseExpiryTheChildExtended() {
+        try (Replica parent = open("parent")) {
+            apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
+            apply(parent, DIVIDE);
+            try (Replica early = child(parent, "early")) {
+                tick(parent, NOW + 2_000);
+                try (Replica unmerged = child(parent, "unmerged")) {
+                    assertEquals(early.digest(), unmerged.digest(), "expiry alone loses nothing");
+                }
+                var unusedReport = parent.store().merge();
+                try (Replica late = child(parent, "late")) {
+                    Command persist = new SetExpiry(KEY, Value.NEVER, SetExpiry.When.ALWAYS);
+                    assertEquals(
+                            apply(early, persist).status(), apply(late, persist).status());
+                    assertEquals(early.digest(), late.digest());
+                }
+            }
+        }
+    }
+
+    @Test
+    void uncreatedReplicaDoesNotPinExpiredKeysForever() {
+        try (Replica parent = open("parent")) {
+            apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
+            apply(parent, DIVIDE);
+            tick(parent, NOW + 3_600_000);
+            var unusedReport = parent.store().merge();
+            try (Replica late = child(parent, "late")) {
+                assertNull(late.get(KEY));
+            }
+        }
+    }
+
+    @Test
+    void parentKeepsExpiredKeysAcrossRestartsUntilSplitEnds() {
+        try (Replica parent = open("parent")) {
+            apply(parent, new Put(KEY, new byte[1], null, NOW + 1_000, Condition.NONE, false));
+            apply(parent, DIVIDE);
+            tick(parent, NOW + 2_000);
+        }
+        try (Replica parent = open("parent")) {
+            var unusedReport = parent.store().merge();
+            assertNull(parent.store().get(KEY.stored()), "readers of the parent do not see what is kept");
+            try (Replica late = child(parent, "late")) {
+                assertNotNull(late.get(KEY));
+            }
+            ChildShard made = parent.offspring().get(0);
+            apply(parent, new Command.Delete(ChildShard.key(made.group())));
+            var unusedToo = parent.store().merge();
+            var unusedCopy = parent.checkpoint(directory.resolve("copy"));
+            ReplicaState.inherit(directory.resolve("copy"), made);
+            try (Replica copy = open("copy")) {
+                assertNull(copy.get(KEY), "merges drop the key again");
+            }
+        }
+    }
+}

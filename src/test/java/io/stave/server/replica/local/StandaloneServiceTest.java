@@ -1,0 +1,513 @@
+package io.stave.server.replica.local;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.DiskRoom;
+import io.stave.Durability;
+import io.stave.Options;
+import io.stave.Stave;
+import io.stave.StaveException;
+import io.stave.StoreFailedException;
+import io.stave.StoreFullException;
+import io.stave.StoreHealth;
+import io.stave.server.service.Command;
+import io.stave.server.service.Command.Append;
+import io.stave.server.service.Command.Delete;
+import io.stave.server.service.Command.Get;
+import io.stave.server.service.Command.Put;
+import io.stave.server.service.Command.SetExpiry;
+import io.stave.server.service.Condition;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.service.KeyValueService.Download;
+import io.stave.server.service.KeyValueService.Upload;
+import io.stave.server.service.Namespace;
+import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.Result;
+import io.stave.server.service.Result.Status;
+import io.stave.server.service.ServiceContract;
+import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.Transaction;
+import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.Value;
+import java.io.IOException;
+import java.lang.ref.WeakReference;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the standalone service, which all protocols build on. */
+class StandaloneServiceTest {
+
+    private static final NamespacedKey KEY = key("key");
+    private static final NamespacedKey OTHER = key("other");
+
+    @TempDir
+    private Path directory;
+
+    private StandaloneService service;
+
+    @BeforeEach
+    void open() {
+        service =
+                StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of(Namespace.of("small"), 100L));
+    }
+
+    @AfterEach
+    void close() {
+        service.close();
+    }
+
+    private static NamespacedKey key(String name) {
+        return NamespacedKey.of(Namespace.DEFAULT, name.getBytes(UTF_8));
+    }
+
+    private static byte[] bytes(String text) {
+        return text.getBytes(UTF_8);
+    }
+
+    private Result run(Command command) {
+        return service.execute(Transaction.of(command), Consistency.QUORUM)
+                .join()
+                .result();
+    }
+
+    private Outcome run(List<Requirement> requirements, boolean allOrNothing, Command... commands) {
+        return service.execute(new Transaction(List.of(commands), requirements, allOrNothing, null), Consistency.QUORUM)
+                .join();
+    }
+
+    private String text(NamespacedKey key) {
+        Value value = service.get(key, Consistency.QUORUM).join();
+        return value == null ? null : new String(value.bytes(), UTF_8);
+    }
+
+    private static Reason reason(CompletableFuture<?> future) {
+        Throwable cause = assertThrows(CompletionException.class, future::join).getCause();
+        return ((ServiceException) cause).reason();
+    }
+
+    private static Put put(NamespacedKey key, String value, Condition condition) {
+        return new Put(key, bytes(value), "text/plain", Value.NEVER, condition, false);
+    }
+
+    @Test
+    void valuesSurviveAReopen() {
+        long version = run(put(KEY, "value", Condition.NONE)).version();
+        service.close();
+        open();
+        Value value = service.get(KEY, Consistency.QUORUM).join();
+        assertArrayEquals(bytes("value"), value.bytes());
+        assertEquals("text/plain", value.contentType());
+        assertEquals(version, value.version());
+        assertEquals(Status.DONE, run(new Delete(KEY)).status());
+        assertNull(text(KEY));
+        assertEquals(Status.ABSENT, run(new Delete(KEY)).status());
+    }
+
+    @Test
+    void expiredKeysAreAbsent() {
+        long past = System.currentTimeMillis() - 1;
+        long future = Instant.now().plusSeconds(1_000).toEpochMilli();
+        run(new Put(KEY, bytes("1"), null, future, Condition.NONE, false));
+        assertEquals(future, service.get(KEY, Consistency.ONE).join().expiry());
+        run(new Put(KEY, bytes("2"), null, Command.KEEP_EXPIRY, Condition.NONE, false));
+        assertEquals(future, service.get(KEY, Consistency.ONE).join().expiry());
+        assertEquals(
+                Status.NOT_DONE,
+                run(new SetExpiry(KEY, future - 1, SetExpiry.When.IS_LATER)).status());
+        assertTrue(run(new SetExpiry(KEY, Value.NEVER, SetExpiry.When.ALWAYS)).done());
+        assertEquals(Value.NEVER, service.get(KEY, Consistency.ONE).join().expiry());
+        assertTrue(run(new SetExpiry(KEY, past, SetExpiry.When.ALWAYS)).done());
+        assertNull(text(KEY));
+    }
+
+    @Test
+    void chunkedValuesAreWrittenAtomically() {
+        byte[] long1 = new byte[2 * Value.CHUNK_LENGTH + 100];
+        new Random(1).nextBytes(long1);
+        ServiceContract.upload(service, KEY, long1, true);
+        Value value = service.get(KEY, Consistency.QUORUM).join();
+        assertTrue(value.isChunked());
+        assertEquals(long1.length, value.length());
+        service.collect();
+        service.collect();
+        assertArrayEquals(long1, ServiceContract.download(service, value), "what is in use is never collected");
+
+        ServiceContract.upload(service, KEY, new byte[3 * Value.CHUNK_LENGTH], false);
+        assertEquals(
+                value.version(), service.get(KEY, Consistency.QUORUM).join().version());
+        Download open = service.open(value);
+        service.open(value).close();
+        run(put(KEY, "short", Condition.NONE));
+        service.collect();
+        service.collect();
+        assertTrue(run(new Get(KEY)).done(), "which comes behind deletes, if there are any");
+        assertEquals(10, open.read(5, 10).join().length, "who reads it may go on");
+        open.close();
+        service.collect();
+        service.collect();
+        assertTrue(run(new Get(KEY)).done(), "which comes behind the deletes");
+        assertEquals(Reason.UNAVAILABLE, reason(service.open(value).read(0, 1)));
+        assertEquals(2, service.stats().keys(), "the key and the service's own record are left");
+    }
+
+    @Test
+    void namespaceQuotaIsEnforced() {
+        NamespacedKey small = NamespacedKey.of(Namespace.of("small"), bytes("a"));
+        run(new Put(small, new byte[80]));
+        run(new Put(small, new byte[90]));
+        NamespacedKey second = NamespacedKey.of(Namespace.of("small"), bytes("b"));
+        Transaction more = Transaction.of(new Put(second, new byte[40]));
+        assertEquals(Reason.QUOTA_EXCEEDED, reason(service.execute(more, Consistency.QUORUM)));
+        service.close();
+        open();
+        assertEquals(Reason.QUOTA_EXCEEDED, reason(service.execute(more, Consistency.QUORUM)));
+        run(new Delete(small));
+        assertTrue(run(new Put(second, new byte[40])).done());
+    }
+
+    @Test
+    void expiredKeysReleaseTheirQuotaPromptly() {
+        service.close();
+        AtomicLong now = new AtomicLong(1_000);
+        InstantSource clock = () -> Instant.ofEpochMilli(now.get());
+        service = new StandaloneService(
+                () -> Stave.open(directory.resolve("store"), Options.defaults().clock(clock)),
+                directory.resolve("unused"),
+                clock,
+                Map.of(Namespace.of("small"), 100L));
+        NamespacedKey first = NamespacedKey.of(Namespace.of("small"), bytes("a"));
+        assertTrue(run(new Put(first, new byte[60], null, 2_000, Condition.NONE, false))
+                .done());
+        now.set(2_000);
+        assertNull(text(first));
+        NamespacedKey second = NamespacedKey.of(Namespace.of("small"), bytes("b"));
+        Transaction more = Transaction.of(new Put(second, new byte[60]));
+        assertEquals(Reason.QUOTA_EXCEEDED, reason(service.execute(more, Consistency.QUORUM)));
+        do {
+            service.recount(); // It does nothing while the store counts by itself.
+        } while (service.execute(more, Consistency.QUORUM)
+                .handle((done, failure) -> failure != null)
+                .join());
+        assertEquals(60, text(second).length());
+    }
+
+    @Test
+    void failedStoreIsReopened() {
+        service.close();
+        AtomicBoolean fails = new AtomicBoolean();
+        service = new StandaloneService(
+                () -> failing(fails),
+                directory.resolve("unused"),
+                Options.defaults().clock(),
+                Map.of());
+        run(put(KEY, "1", Condition.NONE));
+        fails.set(true);
+        assertEquals(
+                Reason.OUTCOME_UNKNOWN,
+                reason(service.execute(Transaction.of(put(KEY, "2", Condition.NONE)), Consistency.QUORUM)));
+        Result written = null;
+        while (written == null) {
+            try {
+                written = run(put(KEY, "3", Condition.NONE));
+            } catch (CompletionException e) {
+                assertEquals(Reason.UNAVAILABLE, ((ServiceException) e.getCause()).reason());
+            }
+        }
+        assertNotNull(text(KEY));
+        assertEquals("3", text(KEY));
+    }
+
+    /** A store whose next batch fails as one does whose disk refused a force. */
+    private Stave failing(AtomicBoolean fails) {
+        return failing(() -> fails.getAndSet(false) ? new StoreFailedException(new IOException("force failed")) : null);
+    }
+
+    /** A store whose batches fail as long as there is a failure. */
+    private Stave failing(Supplier<@Nullable StaveException> failure) {
+        Stave store = Stave.open(directory.resolve("store"));
+        return (Stave) Proxy.newProxyInstance(
+                Stave.class.getClassLoader(), new Class<?>[] {Stave.class}, (proxy, method, arguments) -> {
+                    StaveException failed = method.getName().equals("apply") ? failure.get() : null;
+                    if (failed != null) {
+                        throw failed;
+                    }
+                    try {
+                        return method.invoke(store, arguments);
+                    } catch (InvocationTargetException e) {
+                        throw e.getCause();
+                    }
+                });
+    }
+
+    @Test
+    void failedStoreIsReopenedEvenWithoutWrites() throws InterruptedException {
+        service.close();
+        AtomicBoolean stopped = new AtomicBoolean();
+        Semaphore opened = new Semaphore(0);
+        service = new StandaloneService(
+                () -> {
+                    stopped.set(false);
+                    opened.release();
+                    return stopping(stopped);
+                },
+                directory.resolve("unused"),
+                Options.defaults().clock(),
+                Map.of());
+        opened.acquire();
+        service.reopenIfStopped();
+        stopped.set(true);
+        service.reopenIfStopped();
+        assertTrue(opened.tryAcquire(1, TimeUnit.MINUTES));
+        assertEquals(0, opened.availablePermits());
+    }
+
+    /** What is refused must not come with what is written next, nor when the disk has space for it again. */
+    @Test
+    void rejectedWriteHasNoEffect() {
+        service.close();
+        AtomicInteger fulls = new AtomicInteger();
+        ReentrantLock writing = new ReentrantLock();
+        service = new StandaloneService(
+                () -> failing(() -> fulls.getAndUpdate(left -> Math.max(0, left - 1)) == 0
+                        ? null
+                        : new StoreFullException("writing", "", new IOException("no space left"))),
+                directory.resolve("unused"),
+                () -> {
+                    writing.lock();
+                    writing.unlock();
+                    return Instant.now();
+                },
+                Map.of(Namespace.of("small"), 100L));
+        writing.lock();
+        CompletableFuture<Outcome> before = service.execute(Transaction.of(new Get(KEY)), Consistency.QUORUM);
+        while (!writing.hasQueuedThreads()) { // From then on, what comes is written together.
+            Thread.onSpinWait();
+        }
+        NamespacedKey large = NamespacedKey.of(Namespace.of("small"), bytes("large"));
+        NamespacedKey tooMuch = NamespacedKey.of(Namespace.of("small"), bytes("too much"));
+        CompletableFuture<Outcome> full =
+                service.execute(Transaction.of(new Put(large, new byte[60])), Consistency.QUORUM);
+        CompletableFuture<Outcome> overQuota =
+                service.execute(Transaction.of(new Put(tooMuch, new byte[60])), Consistency.QUORUM);
+        fulls.set(2); // for both together, and for the first by itself
+        writing.unlock();
+        assertEquals(Status.ABSENT, before.join().result().status());
+        assertEquals(Reason.DISK_FULL, reason(full));
+        assertEquals(Reason.QUOTA_EXCEEDED, reason(overQuota));
+        run(put(KEY, "next", Condition.NONE));
+        assertNull(text(large));
+        assertNull(text(tooMuch));
+    }
+
+    /** A store that may have stopped writing in the background. */
+    private Stave stopping(AtomicBoolean stopped) {
+        Stave store = Stave.open(directory.resolve("store"));
+        return (Stave) Proxy.newProxyInstance(
+                Stave.class.getClassLoader(), new Class<?>[] {Stave.class}, (proxy, method, arguments) -> {
+                    if (stopped.get() && method.getName().equals("health")) {
+                        return new StoreHealth(true, true, false, false, null, List.of("stopped"));
+                    }
+                    if (stopped.get() && method.getName().equals("sync")) {
+                        throw new StoreFailedException(new IOException("force failed"));
+                    }
+                    return method.invoke(store, arguments);
+                });
+    }
+
+    /** On Java 17 to 21 only the collector frees the files that were read. */
+    @Test
+    void mergedSpaceIsReclaimedWhenTheDiskIsLow() {
+        service.close();
+        Stave store = Stave.open(directory.resolve("store"));
+        Stave low = (Stave) Proxy.newProxyInstance(
+                Stave.class.getClassLoader(),
+                new Class<?>[] {Stave.class},
+                (proxy, method, arguments) -> method.getName().equals("health")
+                        ? new StoreHealth(true, true, true, true, new DiskRoom(DiskRoom.Level.LOW, 1, 1), List.of())
+                        : method.invoke(store, arguments));
+        service = new StandaloneService(
+                () -> low, directory.resolve("unused"), Options.defaults().clock(), Map.of());
+        WeakReference<Object> forgotten = new WeakReference<>(new Object());
+        for (int i = 0; i < 100; i++) {
+            run(new Put(KEY, new byte[10_000]));
+        }
+        store.merge();
+        assertTrue(store.stats().merges().count() > 0);
+        service.freeDisk();
+        assertNull(forgotten.get());
+    }
+
+    @Test
+    void uploadFailsIfItsStoreIsReopened() {
+        service.close();
+        AtomicBoolean fails = new AtomicBoolean();
+        service = new StandaloneService(
+                () -> failing(fails),
+                directory.resolve("unused"),
+                Options.defaults().clock(),
+                Map.of());
+        try (Upload upload = service.upload(KEY, Consistency.QUORUM)) {
+            upload.add(new byte[Value.CHUNK_LENGTH]).join();
+            upload.add(new byte[Value.CHUNK_LENGTH]).join();
+            fails.set(true);
+            assertEquals(
+                    Reason.OUTCOME_UNKNOWN,
+                    reason(service.execute(Transaction.of(put(OTHER, "1", Condition.NONE)), Consistency.QUORUM)));
+            while (service.execute(Transaction.of(put(OTHER, "2", Condition.NONE)), Consistency.QUORUM)
+                    .handle((done, failure) -> failure != null)
+                    .join()) {
+                Thread.onSpinWait();
+            }
+            // The disk may have lost what was not forced, and a force of the store as it is now would not notice.
+            assertEquals(Reason.UNAVAILABLE, reason(upload.commit(null, Value.NEVER, Condition.NONE)));
+        }
+        assertNull(text(KEY));
+    }
+
+    @Test
+    void writerThreadSurvivesAnyFailure() {
+        service.close();
+        AtomicBoolean fails = new AtomicBoolean();
+        service = new StandaloneService(
+                () -> Stave.open(directory.resolve("store")),
+                directory.resolve("unused"),
+                () -> {
+                    if (fails.getAndSet(false)) {
+                        throw new OutOfMemoryError("as if");
+                    }
+                    return Instant.now();
+                },
+                Map.of());
+        fails.set(true);
+        assertEquals(
+                Reason.OUTCOME_UNKNOWN,
+                reason(service.execute(Transaction.of(put(KEY, "1", Condition.NONE)), Consistency.QUORUM)
+                        .orTimeout(1, TimeUnit.MINUTES)));
+        assertTrue(run(put(KEY, "2", Condition.NONE)).done());
+    }
+
+    @Test
+    void requestsExceedingOneBatchAreAllExecuted() {
+        service.close();
+        ReentrantLock writing = new ReentrantLock();
+        service = new StandaloneService(
+                () -> Stave.open(directory.resolve("store")),
+                directory.resolve("unused"),
+                () -> {
+                    writing.lock();
+                    writing.unlock();
+                    return Instant.now();
+                },
+                Map.of());
+        int length = 1_000_000;
+        run(new Put(KEY, new byte[length]));
+        List<CompletableFuture<Outcome>> appends = new ArrayList<>();
+        writing.lock();
+        for (int i = 0; i < Stave.MAX_BATCH_BYTES / length + 5; i++) {
+            appends.add(service.execute(Transaction.of(new Append(KEY, new byte[1])), Consistency.QUORUM));
+        }
+        writing.unlock();
+        for (CompletableFuture<Outcome> append : appends) {
+            assertEquals(++length, append.join().result().number());
+        }
+    }
+
+    @Test
+    void chunksAreKeptWhileTheirCommitIsPending() {
+        service.close();
+        ReentrantLock writing = new ReentrantLock();
+        service = new StandaloneService(
+                () -> Stave.open(directory.resolve("store")),
+                directory.resolve("unused"),
+                () -> {
+                    writing.lock();
+                    writing.unlock();
+                    return Instant.now();
+                },
+                Map.of());
+        byte[] bytes = new byte[Value.CHUNK_LENGTH + 1];
+        bytes[Value.CHUNK_LENGTH] = 1;
+        CompletableFuture<Result> commit;
+        writing.lock();
+        try (Upload upload = service.upload(KEY, Consistency.QUORUM)) {
+            upload.add(Arrays.copyOf(bytes, Value.CHUNK_LENGTH)).join();
+            upload.add(new byte[] {1}).join();
+            commit = upload.commit(null, Value.NEVER, Condition.NONE);
+        }
+        service.collect();
+        service.collect();
+        writing.unlock();
+        assertTrue(commit.join().done());
+        assertArrayEquals(
+                bytes,
+                ServiceContract.download(
+                        service, service.get(KEY, Consistency.QUORUM).join()));
+    }
+
+    @Test
+    void checkpointCanBeServed() {
+        run(put(KEY, "1", Condition.NONE));
+        assertTrue(service.checkpoint().join().segments() > 0);
+        run(put(KEY, "2", Condition.NONE));
+        service.close();
+        service = StandaloneService.open(directory.resolve("checkpoint"), Durability.OS, Map.of());
+        assertEquals("1", text(KEY));
+    }
+
+    @Test
+    void libraryStoreIsRejected() {
+        service.close();
+        Path library = directory.resolve("library");
+        try (Stave store = Stave.open(library)) {
+            store.put(bytes("key"), bytes("value"));
+        }
+        assertThrows(ServiceException.class, () -> StandaloneService.open(library, Durability.SYNC, Map.of()));
+        try (Stave store = Stave.open(library)) {
+            assertArrayEquals(bytes("value"), store.get(bytes("key")));
+        }
+        open();
+    }
+
+    /** Between the answer to a get and the first piece somebody may write the key. */
+    @Test
+    void chunkedValueStaysReadableRightAfterLookup() {
+        byte[] bytes = new byte[Value.CHUNK_LENGTH + 100];
+        new Random(2).nextBytes(bytes);
+        ServiceContract.upload(service, KEY, bytes, true);
+        service.collect();
+        Value value = service.get(KEY, Consistency.QUORUM).join();
+        run(put(KEY, "short", Condition.NONE));
+        service.collect();
+        assertArrayEquals(bytes, ServiceContract.download(service, value));
+    }
+}

@@ -1,0 +1,115 @@
+package io.stave.server.run;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.stave.Durability;
+import io.stave.server.replica.local.StandaloneService;
+import io.stave.server.service.KeyValueService;
+import io.stave.server.service.KeyValueService.Consistency;
+import io.stave.server.util.AccessControl;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that both protocols pass the client's consistency level to the service. */
+class ConsistencyLevelsTest {
+
+    /** What the service was asked for, as {@code get ONE}. */
+    private static final BlockingQueue<String> ASKED = new LinkedBlockingQueue<>();
+
+    private static final String LEVEL = "X-Consistency-Level";
+
+    @TempDir
+    private static Path directory;
+
+    private static StandaloneService store;
+    private static FrontEnds server;
+
+    @BeforeAll
+    static void start() throws IOException {
+        store = StandaloneService.open(directory.resolve("store"), Durability.OS, Map.of());
+        KeyValueService cluster = (KeyValueService) Proxy.newProxyInstance(
+                KeyValueService.class.getClassLoader(),
+                new Class<?>[] {KeyValueService.class},
+                ConsistencyLevelsTest::answer);
+        server = new FrontEnds(cluster, new AccessControl(directory));
+    }
+
+    private static Object answer(Object proxy, java.lang.reflect.Method method, Object[] arguments) throws Throwable {
+        if (method.getName().equals("replicas") && method.getReturnType() == CompletableFuture.class) {
+            ASKED.add("replicas " + Arrays.toString(arguments));
+            return CompletableFuture.completedFuture(3);
+        }
+        boolean isRequest = method.getReturnType() == CompletableFuture.class && arguments != null;
+        if (isRequest && arguments[arguments.length - 1] instanceof Consistency level) {
+            ASKED.add(method.getName() + " " + level);
+        }
+        return method.invoke(store, arguments);
+    }
+
+    @AfterAll
+    static void stop() {
+        server.close();
+        store.close();
+    }
+
+    @BeforeEach
+    void forget() {
+        ASKED.clear();
+    }
+
+    private static void assertAsked(String... wanted) {
+        assertEquals(List.of(wanted), List.copyOf(ASKED));
+        ASKED.clear();
+    }
+
+    @Test
+    void httpRequestSetsTheConsistencyLevel() {
+        for (Consistency level : Consistency.values()) {
+            String name = level.name().toLowerCase(java.util.Locale.ROOT);
+            assertEquals(200, server.http("PUT", "/kv/a", "1", LEVEL, name).statusCode());
+            assertAsked("execute " + level);
+            assertEquals(200, server.http("GET", "/kv/a", "", LEVEL, name).statusCode());
+            assertAsked("get " + level);
+            assertEquals(
+                    200, server.http("GET", "/api/v1/keys", "", LEVEL, name).statusCode());
+            assertAsked("list " + level);
+            String batch = "[{\"op\":\"put\",\"key\":\"a\",\"value\":\"1\"}]";
+            assertEquals(
+                    200,
+                    server.http("POST", "/api/v1/batch", batch, LEVEL, name).statusCode());
+            assertAsked("execute " + level);
+            assertEquals(200, server.http("DELETE", "/kv/a", "", LEVEL, name).statusCode());
+            assertAsked("execute " + level);
+        }
+        assertEquals(200, server.http("PUT", "/kv/a", "1").statusCode());
+        assertAsked("execute QUORUM");
+        assertEquals(400, server.http("PUT", "/kv/a", "1", LEVEL, "two").statusCode());
+        assertAsked();
+    }
+
+    @Test
+    void readonlyAndReadwriteSwitchTheReadLevel() throws IOException {
+        server.redis("GET none", "READONLY", "GET none", "DBSIZE", "READWRITE", "GET none");
+        assertAsked("get QUORUM", "get ONE", "count ONE", "get QUORUM");
+        server.redis("GET none");
+        assertAsked("get QUORUM");
+    }
+
+    @Test
+    void waitReturnsTheNumberOfReplicas() throws IOException {
+        assertEquals(List.of("+OK", ":2"), server.redis("SET a 1", "WAIT 5 70"));
+        assertEquals("replicas [6, 70]", List.copyOf(ASKED).get(1));
+    }
+}

@@ -1,0 +1,89 @@
+package io.stave.server.run;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.stave.Durability;
+import io.stave.server.util.AccessControl;
+import io.stave.server.util.AccessException;
+import io.stave.server.util.Grant;
+import io.stave.server.util.Grant.Right;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests access control on a server that listens on a non-loopback address. */
+class ExposureCheckTest {
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void nonLoopbackAddressRequiresTokenAndTlsByDefault() throws IOException {
+        AccessControl access = new AccessControl(directory);
+        ExposureCheck.check(settings("127.0.0.1", false), access);
+        ExposureCheck.check(settings("0.0.0.0", true), access);
+        assertThrows(StartException.class, () -> ExposureCheck.check(settings("0.0.0.0", false), access));
+        Settings encrypted = TestServer.in(directory)
+                .host("0.0.0.0", false)
+                .tls(Path.of("certificate"), Path.of("key"))
+                .settings();
+        assertThrows(StartException.class, () -> ExposureCheck.check(encrypted, access));
+        String unused = access.create(new Grant("first", Right.READ, null));
+        assertThrows(StartException.class, () -> ExposureCheck.check(settings("0.0.0.0", false), access));
+        ExposureCheck.check(encrypted, access);
+    }
+
+    @Test
+    void revokingTheLastTokenDoesNotOpenTheServer() throws IOException {
+        AccessControl server = new AccessControl(directory);
+        String unused = server.create(new Grant("last", Right.READ, null));
+        ExposureCheck.check(settings("0.0.0.0", true), server);
+        assertTrue(new AccessControl(directory).delete("last"));
+        server.refresh();
+        assertThrows(AccessException.class, server::anonymous);
+    }
+
+    /** With --insecure there need not be a token at the start; the first one closes the server for good. */
+    @Test
+    void serverStaysClosedOnceItHasHadAToken() throws IOException {
+        AccessControl server = new AccessControl(directory);
+        ExposureCheck.check(settings("0.0.0.0", true), server);
+        server.anonymous().check(Right.READ, null);
+        AccessControl command = new AccessControl(directory);
+        String unused = command.create(new Grant("first", Right.READ, null));
+        assertTrue(command.delete("first"));
+        server.refresh();
+        assertThrows(AccessException.class, server::anonymous, "it has never seen the token itself");
+        AccessControl restarted = new AccessControl(directory);
+        ExposureCheck.check(settings("0.0.0.0", true), restarted);
+        assertThrows(AccessException.class, restarted::anonymous);
+        AccessControl local = new AccessControl(directory);
+        ExposureCheck.check(settings("127.0.0.1", false), local);
+        local.anonymous().check(Right.READ, null);
+    }
+
+    @Test
+    void joinedNodeIsOpenOnlyIfExplicitlyAllowed() throws IOException {
+        AccessControl node = new AccessControl(directory);
+        node.setJoining(true);
+        ExposureCheck.check(settings("0.0.0.0", true), node);
+        assertFalse(node.isOpen(), "there may be tokens");
+        node.setJoining(false);
+        assertTrue(node.isOpen());
+        node.setJoining(true);
+        assertThrows(StartException.class, () -> ExposureCheck.check(settings("0.0.0.0", false), node));
+        node.setJoining(false);
+        assertFalse(node.isOpen());
+    }
+
+    private Settings settings(String host, boolean insecure) {
+        return TestServer.in(directory)
+                .host(host, insecure)
+                .durability(Durability.SYNC)
+                .maxConnections(10)
+                .settings();
+    }
+}
