@@ -67,7 +67,7 @@ public final class RecoverCommand extends NodeCommand {
     private void showLoss(Loss loss) {
         String silent = Units.duration(Duration.ofMillis(loss.silentMillis()));
         print(
-                "Unreachable nodes:      " + String.join(", ", loss.lost()),
+                "Unreachable nodes: " + String.join(", ", loss.lost()),
                 "",
                 "The last surviving write is from " + Instant.ofEpochMilli(loss.last())
                         + ". The lost nodes have been silent for " + silent + ".",
