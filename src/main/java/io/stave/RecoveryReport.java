@@ -12,15 +12,14 @@ import org.jspecify.annotations.Nullable;
  * @param created whether a new store was created
  * @param clean whether the store had been closed cleanly and needed no recovery; true for a new store
  * @param segments the number of segments at the time of opening
- * @param keydirRestored whether the keydir saved by the last {@link Stave#close} was used, so that no hints were read
- * @param keydirRejected why the saved keydir could not be used and hints were read instead; null if it was used or none
- *     was expected
+ * @param keydirRestored always false since 0.4, which does not save the keydir on close
+ * @param keydirRejected always null since 0.4
  * @param segmentsFromHints segments whose keys were loaded from their hint
  * @param segmentsScanned segments that were scanned because they had no valid hint
  * @param segmentsSealed segments that the previous process left unsealed and that recovery sealed
  * @param bytesScanned bytes read from segments
- * @param recordsRecovered the number of keys whose latest record is a put, including expired ones
- * @param hintsRejected missing or unusable hints, whose segments were scanned; empty if the keydir was restored
+ * @param recordsRecovered the number of keys once the keydir was loaded, including expired ones
+ * @param hintsRejected unusable hints, whose segments were scanned
  * @param cuts torn tails that were truncated
  * @param droppedSegments file names of unsealed segments that were dropped because an earlier segment was torn
  * @param strayFilesDeleted names of deleted files that belonged to no live segment, such as the output of an

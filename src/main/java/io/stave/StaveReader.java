@@ -120,12 +120,15 @@ public interface StaveReader extends AutoCloseable {
     }
 
     /**
-     * {@return the current statistics} Takes time proportional to the number of segments. For a read-only store they
-     * describe the state being read, and all write, fsync and merge counters are 0.
+     * {@return the current statistics} Takes time proportional to the number of segments, and waits until the keydir is
+     * loaded. For a read-only store they describe the state being read, and all write, fsync and merge counters are 0.
      */
     Stats stats();
 
-    /** {@return what was found and done when this store was opened} Also available after {@code close}. */
+    /**
+     * {@return what was found and done when this store was opened} Waits until the keydir is loaded. Also available
+     * after {@code close}.
+     */
     RecoveryReport recoveryReport();
 
     /** Closes the store. Idempotent. */

@@ -35,7 +35,7 @@ public record Anomaly(
     public enum Severity {
         /** Normal after a crash or an upgrade; costs time at most. */
         HARMLESS,
-        /** A hint or the saved keydir is corrupt. No data is lost, since both can be rebuilt. */
+        /** A hint is corrupt. No data is lost, since it can be rebuilt. */
         ADVICE_LOST,
         /** Data is corrupt and cannot be recovered from this store. */
         DATA_LOST
@@ -108,7 +108,7 @@ public record Anomaly(
         return hint(files.hint(), bad.offset(), bad.expected(), bad.actual(), recovery, rebuild(files, listed));
     }
 
-    /** Hints and the saved keydir are derived data, so damage to them loses nothing. */
+    /** Hints are derived data, so damage to them loses nothing. */
     private static Anomaly hint(
             String file, long offset, String expected, String actual, String recovery, String advice) {
         return new Anomaly(Severity.ADVICE_LOST, file, offset, expected, actual, recovery, advice);

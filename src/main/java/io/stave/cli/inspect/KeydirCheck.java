@@ -6,8 +6,8 @@ import io.stave.StoredRecord;
 import java.time.Instant;
 
 /**
- * Compares the keydir that recovery builds, from the KEYDIR file or from hints, with one rebuilt from all records.
- * Makes two passes over the same point-in-time view.
+ * Compares the keydir that recovery builds from hints with one rebuilt from all records. Makes two passes over the same
+ * point-in-time view.
  */
 final class KeydirCheck {
 

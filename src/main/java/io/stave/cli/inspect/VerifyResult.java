@@ -76,7 +76,7 @@ public record VerifyResult(
     /**
      * The result of comparing the recovered keydir with one rebuilt from all records. Expired keys are ignored.
      *
-     * @param source what recovery loaded it from: the KEYDIR file or the hints
+     * @param source always "hints"; a field of the JSON output
      * @param keys the number of keys in it
      * @param expected the number of keys according to the records
      * @param wrong the number of records it indexes incorrectly

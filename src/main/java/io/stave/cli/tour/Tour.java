@@ -21,8 +21,8 @@ import java.util.List;
 
 /**
  * Runs the crash-recovery demo. A child process writes and is killed. The store is then recovered, the remaining
- * changes are applied, and it is merged. Finally it is reopened three times: from the saved keydir, from hints, and
- * without hints. Its contents are checked after every step.
+ * changes are applied, and it is merged. Finally it is reopened twice: from hints, and without hints. Its contents are
+ * checked after every step.
  */
 final class Tour {
 
