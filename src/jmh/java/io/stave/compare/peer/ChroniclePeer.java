@@ -32,10 +32,10 @@ final class ChroniclePeer extends NamedPeer {
                         + "entries)",
                 "constantKeySizeBySample, constantValueSizeBySample: all are of one length (Tutorial, Key and Value Types); the "
                         + "size of chunks follows from that",
-                "putReturnsNull, removeReturnsNull: spares a copy of the old value (ChronicleMapBuilder)",
+                "putReturnsNull, removeReturnsNull: avoids a copy of the old value (ChronicleMapBuilder)",
                 "maxBloatFactor = 2: room for segments that get more than their share; takes nothing until it is needed "
                         + "(ChronicleMapBuilder)",
-                "entry checksums at their default for persisted maps: kept with each entry, looked at by recovery, not by get "
+                "entry checksums at their default for persisted maps: kept with each entry, verified by recovery, not by get "
                         + "(Tutorial, Entry checksums)");
     }
 

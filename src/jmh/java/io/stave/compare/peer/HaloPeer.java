@@ -29,13 +29,12 @@ final class HaloPeer extends NamedPeer {
                 "maxFileSize = an eighth of the data, 256 MiB to 1 GiB: 1 GiB is in its README, but would be half of a small store; "
                         + "the default is 1 MiB",
                 "compactionThresholdPerFile = 0.5: README and benchmarks; twice the data at most",
-                "compactionJobRate at its default of 1 GiB/s: compaction is not held back, where its benchmarks allow 135 MB/s",
+                "compactionJobRate at its default of 1 GiB/s: compaction is not throttled, where its benchmarks allow 135 MB/s",
                 "numberOfRecords = 2 × keys: no rehash (README)",
                 "useMemoryPool, fixedKeySize = 16: denser, for keys of one length (README)",
-                "flushDataSizeBytes at its default of -1, and not 10 MB as in its benchmarks: it would wait for forces where "
-                        + "nobody else does",
+                "flushDataSizeBytes at its default of -1, and not 10 MB as in its benchmarks: it would fsync where no other store does",
                 "buildIndexThreads = number of processors: opens faster (README)",
-                "enableSyncWrites where puts are forced",
+                "enableSyncWrites in durable workloads",
                 "needs Java 22, so its JVM is a newer one than the others' unless --jdk= names one for all");
     }
 

@@ -40,7 +40,7 @@ final class LmdbPeer extends NamedPeer {
     public List<String> settings() {
         List<String> settings = new ArrayList<>(List.of(
                 "map size = 6 times the data, at least 4 GiB: fixed at open, sparse (lmdb.h)",
-                "MDB_NOSYNC where puts are not forced: a commit does not wait for the disk, as with the peers (lmdb.h)",
+                "MDB_NOSYNC in unsynced workloads: a commit does not wait for the disk, as with the peers (lmdb.h)",
                 "MDB_NOTLS: read transactions are kept by thread, reset after each get and renewed for the next, the cheap way to "
                         + "the newest state (lmdb.h, mdb_txn_renew)",
                 "MDB_NORDAHEAD: for random reads, where data may exceed memory (lmdb.h)",

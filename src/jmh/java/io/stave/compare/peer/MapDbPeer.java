@@ -33,7 +33,7 @@ final class MapDbPeer extends NamedPeer {
                         + "lookup a get",
                 "layout(8, 16, levels): as many levels as give each key a slot, for beyond that it degrades; the default of 4 is "
                         + "for half a million keys (HTreeMap)",
-                "transactionEnable where puts are forced: its write-ahead log, commit after each put (Performance)");
+                "transactionEnable in durable workloads: its write-ahead log, commit after each put (Performance)");
     }
 
     @Override

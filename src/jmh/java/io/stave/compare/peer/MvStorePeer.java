@@ -26,7 +26,7 @@ final class MvStorePeer extends NamedPeer {
                         + "(MVStore.Builder)",
                 "autoCommitBufferSize = 128 MiB, and not 19: its write buffer, fewer and larger commits (MVStore.Builder)",
                 "ByteArrayDataType for keys and values: no serialization of objects (its page, Pluggable Data Types)",
-                "autoCommitDisabled where puts are forced, with commit and sync after each put: its way to force (its page, Log "
+                "autoCommitDisabled in durable workloads, with commit and sync after each put: its way to force (its page, Log "
                         + "Structured Storage)",
                 "retention time and auto-compaction at their defaults of 45 s and 90 %: less is dangerous by its Javadoc, and is "
                         + "why it takes much disk");

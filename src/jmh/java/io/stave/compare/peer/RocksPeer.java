@@ -61,7 +61,7 @@ final class RocksPeer extends NamedPeer {
     @Override
     public List<String> settings() {
         List<String> settings = new ArrayList<>();
-        settings.add("write-ahead log on, WriteOptions.sync only where puts are forced: equal promises");
+        settings.add("write-ahead log on, WriteOptions.sync only in durable workloads, for equal guarantees");
         if (form == Variant.DEFAULT) {
             return settings;
         }
@@ -71,15 +71,15 @@ final class RocksPeer extends NamedPeer {
                         + "(Tuning Guide)",
                 "max_bytes_for_level_base = 1 GiB: level 1 as large as level 0 is when it is compacted; target_file_size_base = "
                         + "128 MiB: about a tenth of it (Tuning Guide)",
-                "increase_parallelism(number of processors, at least 2): flushes and compactions beside each other (Tuning Guide)",
-                "bytes_per_sync = 1 MiB: spreads the writing back (Setup Options and Basic Tuning)",
-                "bloom filter of 10 bits a key, hash index in data blocks with utilization 0.75, whole keys in a memtable bloom "
+                "increase_parallelism(number of processors, at least 2): flushes and compactions in parallel (Tuning Guide)",
+                "bytes_per_sync = 1 MiB: smooths writeback (Setup Options and Basic Tuning)",
+                "bloom filter of 10 bits per key, hash index in data blocks with utilization 0.75, whole keys in a memtable bloom "
                         + "filter of 2 %: what OptimizeForPointLookup sets; index and filters stay in memory with the open files",
                 "block cache of 2 GiB, HyperClockCache: recommended over LRUCache (cache.h)",
                 "block_size stays 4 KiB, and not 16 KiB as in Setup Options and Basic Tuning: a get of one record reads less",
-                "recycle_log_file_num = 4 where puts are forced: fdatasync need not write the inode too once logs are used "
+                "recycle_log_file_num = 4 in durable workloads: fdatasync need not write the inode too once logs are used "
                         + "again (WAL Performance)",
-                "enable_pipelined_write stays off, its default: on two processors it gave no more"));
+                "enable_pipelined_write stays off, its default: on two processors it gained nothing"));
         if (form == Variant.MMAP) {
             settings.add(
                     "allow_mmap_reads = true: blocks are read from the page cache without a copy, each verified every time; "

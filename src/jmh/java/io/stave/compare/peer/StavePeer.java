@@ -45,7 +45,7 @@ final class StavePeer extends NamedPeer {
     @Override
     public List<String> settings() {
         String durability =
-                "durability = OS where no put is forced: as the peers beside it; SYNC, the default, where all are";
+                "durability = OS in unsynced workloads, like the other stores; SYNC, the default, in durable ones";
         return paced
                 ? List.of(durability, "mergePolicy.bytesPerSecond = 32 MiB: to see whether the limit holds")
                 : List.of(durability);

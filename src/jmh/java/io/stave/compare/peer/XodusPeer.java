@@ -28,7 +28,7 @@ final class XodusPeer extends NamedPeer {
         return List.of(
                 "memoryUsagePercentage at its default of 50: a log cache of 2 GiB in a heap of 4 GiB, as much as others have "
                         + "(EnvironmentConfig)",
-                "logDurableWrite = true where puts are forced: a commit then forces the log (EnvironmentConfig)",
+                "logDurableWrite = true in durable workloads: a commit then forces the log (EnvironmentConfig)",
                 "WITHOUT_DUPLICATES_WITH_PREFIXING: a Patricia trie has better random access by key than the B+ tree (StoreConfig; "
                         + "lmdbjava's benchmarks)",
                 "exclusive transactions for puts: read-write ones of several threads would be replayed when they collide, and all "

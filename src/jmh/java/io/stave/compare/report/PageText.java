@@ -8,9 +8,6 @@ import java.util.stream.Collectors;
 /** The explanatory text of the report. */
 final class PageText {
     private static final List<String> REASONS = List.of(
-            "**Opening.** LMDB and Chronicle Map map their index and page it in on demand, regardless of "
-                    + "the key count. Stave reads and verifies its whole keydir before the first get, and after a"
-                    + " crash it reads the hints and every unsealed segment.",
             "**Small values.** Chronicle Map overwrites in place and verifies nothing. Stave verifies a "
                     + "checksum with each get, and merges what overwriting leaves behind. A record has 20 bytes of "
                     + "overhead, and its hint repeats the key.",
@@ -58,7 +55,10 @@ final class PageText {
                         + fact(run, "processor")
                         + "). [All results](performance/RESULTS.md) cover the other sizes and workloads, latencies, memory and "
                         + "disk, and the settings of each store. Servers are compared with Redis and etcd "
-                        + "[on a separate page](performance/SERVERS.md).");
+                        + "[on a separate page](performance/SERVERS.md), and so are [restarts](performance/RESTART.md).");
+        paragraph(
+                page,
+                "The keydir takes 28 to 35 bytes of off-heap memory per key from 200,000 keys on, regardless of key length.");
     }
 
     static void results(StringBuilder page, Run run) {

@@ -23,7 +23,7 @@ public final class Report {
     private static final String RESULTS = "RESULTS.md";
 
     private static final String DIRECTORY = "performance";
-    private static final String NOTES = "NOTES.md";
+
     private static final int MAX_REASON_LENGTH = 220;
 
     private final Run run;
@@ -67,10 +67,6 @@ public final class Report {
         }
         growth();
         failures();
-        Path notes = pictures.resolve(NOTES);
-        if (Files.exists(notes)) {
-            page.append("## Notes\n\n").append(Files.readString(notes).strip()).append("\n\n");
-        }
         PageText.method(page);
         PageText.machine(page, run);
         PageText.settings(page, run);

@@ -18,7 +18,7 @@ record Section(String title, String text, String picture, List<Column> columns) 
             Column.main("Overwrite in random order, puts/s", "overwrite"),
             Column.main("Get, 1 thread, gets/s", "get-1"),
             Column.main("Get, 2 threads, gets/s", "get-2"),
-            Column.main("95 % gets, 5 % updates (YCSB B)", "ycsb-b"),
+            Column.main("95% gets, 5% updates (YCSB B)", "ycsb-b"),
             Column.main("Half gets, half updates (YCSB A)", "ycsb-a"),
             Column.main("Durable put, 1 thread, puts/s", "durable-1"),
             Column.main("Durable put, 64 threads, puts/s", "durable-64"),
@@ -111,12 +111,12 @@ record Section(String title, String text, String picture, List<Column> columns) 
                     "ycsb-a",
                     List.of(
                             Column.main("C: reads", "ycsb-c"),
-                            Column.main("B: 5 % updates", "ycsb-b"),
-                            Column.main("D: newest read, 5 % inserts", "ycsb-d"),
+                            Column.main("B: 5% updates", "ycsb-b"),
+                            Column.main("D: newest read, 5% inserts", "ycsb-d"),
                             Column.main("A: half updates", "ycsb-a"),
                             Column.main("F: half read-modify-writes", "ycsb-f"))),
             new Section(
-                    "Latency beside merges",
+                    "Latency during merges",
                     "One thread gets while another overwrites at a fixed rate, which keeps merges or compactions busy. The "
                             + "first column is gets per second at full speed; the others are latencies at 2,000 gets per second. "
                             + "If a store does not report its merges, all its latencies count as during a merge.",
@@ -131,8 +131,7 @@ record Section(String title, String text, String picture, List<Column> columns) 
                             Column.other("time spent merging", "merge", "mergingShare", Text::percent))),
             new Section(
                     "Opening",
-                    "Time from the call to the first value, with the files in the page cache. Stave saves its keydir at a "
-                            + "clean close; without that file it reads the hints, and without hints it scans the segments.",
+                    "Time from the call to the first value, with the files in the page cache. Without hints, Stave scans its segments.",
                     "",
                     List.of(
                             Column.main("after a clean close", "reopen"),
