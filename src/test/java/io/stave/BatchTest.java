@@ -241,8 +241,7 @@ class BatchTest {
         IllegalArgumentException refused =
                 assertThrows(IllegalArgumentException.class, () -> batch.put(KEY, new byte[exact + 1]));
         assertEquals(
-                "a batch has at most 67108864 bytes, this one has " + batch.bytes() + ", and a put of " + (left + 1)
-                        + " more does not fit",
+                "batch would exceed 67108864 bytes: it holds " + batch.bytes() + " and the put adds " + (left + 1),
                 refused.getMessage());
         assertEquals(3, batch.count());
         batch.put(KEY, new byte[exact]);

@@ -76,7 +76,7 @@ class ExceptionsTest {
 
         String message = new StoreLockedException(Path.of("data"), own, "alpha", SINCE).getMessage();
 
-        assertTrue(message.contains("share the Stave that is open"), message);
+        assertTrue(message.contains("share the open Stave instance"), message);
     }
 
     @Test
@@ -98,7 +98,7 @@ class ExceptionsTest {
         assertSame(CAUSE, new StoreFailedException(CAUSE).getCause());
         assertTrue(new StoreFailedException(CAUSE)
                 .getMessage()
-                .contains(": 7.seg: No space left on device. Reads go on."));
+                .contains(": 7.seg: No space left on device. Reads still work."));
         assertFalse(new StoreFailedException(new IllegalStateException())
                 .getMessage()
                 .contains("null"));
@@ -108,9 +108,10 @@ class ExceptionsTest {
     void snapshotOverflowMessageHasCauseAndAdvice() {
         SnapshotOverflowException e = new SnapshotOverflowException(7, 100, 4096);
 
-        assertTrue(e.getMessage().startsWith("The snapshot of version 7 has ended: 100 keys were overwritten"));
-        assertTrue(e.getMessage().contains("than the 4096 bytes"), e.getMessage());
-        assertTrue(e.getMessage().contains("set Options.snapshotBytes higher"), e.getMessage());
+        assertTrue(
+                e.getMessage().startsWith("The snapshot of version 7 is no longer valid: 100 keys were overwritten"));
+        assertTrue(e.getMessage().contains("its limit of 4096 bytes"), e.getMessage());
+        assertTrue(e.getMessage().contains("raise Options.snapshotBytes"), e.getMessage());
         assertEquals(7, e.version());
         assertEquals(100, e.overwritten());
         assertEquals(4096, e.limit());

@@ -85,7 +85,8 @@ class KeydirRequirementsTest {
         flags.add("--limit-modules=java.base,java.logging,jdk.unsupported,java.management,java.naming");
         List<String> said = run(flags, WHOLE_CLASS_PATH);
         assertTrue(
-                said.contains("- The module jdk.compiler is missing in the Java at " + System.getProperty("java.home")
+                said.contains("- The module jdk.compiler is missing from the Java runtime at "
+                        + System.getProperty("java.home")
                         + ": run with a JDK instead of a JRE; if it is a JDK, add --add-modules jdk.compiler."),
                 said::toString);
         assertTrue(said.contains("flags: []"), said::toString);

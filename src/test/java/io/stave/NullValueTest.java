@@ -34,7 +34,7 @@ class NullValueTest {
                     () -> store.putIfAbsentAsync(KEY, none),
                     () -> new Batch().put(KEY, none))) {
                 assertEquals(
-                        "a value is never null: delete removes a key",
+                        "value must not be null; use delete to remove a key",
                         assertThrows(NullPointerException.class, put).getMessage());
             }
         }

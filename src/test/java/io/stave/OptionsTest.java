@@ -174,7 +174,7 @@ class OptionsTest {
             String message = assertThrows(IllegalArgumentException.class, () -> WriteOptions.defaults()
                             .timeToLive(none))
                     .getMessage();
-            assertEquals("a time to live must be more than zero: " + none, message);
+            assertEquals("time to live must be positive: " + none, message);
         }
         assertEquals(
                 Duration.ofNanos(1),

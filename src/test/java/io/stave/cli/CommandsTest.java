@@ -371,7 +371,7 @@ class CommandsTest {
     void mergeHelpShowsThePolicyDefault() {
         long percent = Math.round(100 * MergePolicy.automatic().deadRatio());
         String help = CommandResult.of("merge", "--help").out().replaceAll("\\s+", " ");
-        assertTrue(help.contains("when " + percent + "% of its sealed segments"), help);
+        assertTrue(help.contains("once " + percent + "% of its sealed segments"), help);
     }
 
     @Test

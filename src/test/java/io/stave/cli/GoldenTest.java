@@ -123,7 +123,7 @@ class GoldenTest {
         return output.replace(store.toString(), "STORE");
     }
 
-    /** Writes all of it again. What has changed is then for the reader of the change to judge. */
+    /** Regenerates all golden files. Review the diff before committing it. */
     public static void main(String[] arguments) throws IOException {
         Path temporary = Files.createTempDirectory("golden");
         Files.createDirectories(GoldenStore.GOLDEN);

@@ -166,7 +166,7 @@ class ImportTest {
                 "4: missing field 'value' (found key);",
                 "5: 'key' is null",
                 "6: entry has two keys",
-                "7: a key has 1 to 65535 bytes");
+                "7: key must be 1 to 65535 bytes, got 0");
     }
 
     @Test
@@ -223,7 +223,7 @@ class ImportTest {
                 1,
                 "2: 'y' follows a closing quote",
                 "3: row has 3 columns, but the header has 2",
-                "5: a key has 1 to 65535 bytes",
+                "5: key must be 1 to 65535 bytes, got 0",
                 "6: row has 1 column, but the header has 2",
                 "7: unterminated quote; the rest of the file was not read");
     }

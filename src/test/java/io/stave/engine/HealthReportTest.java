@@ -90,12 +90,12 @@ class HealthReportTest {
             assertEquals(1, health.problems().size());
             String problem = health.problems().get(0);
             assertTrue(problem.contains(disk.path().toString()) && problem.contains("fsync failed"), problem);
-            assertTrue(problem.contains("open it again"), problem);
+            assertTrue(problem.contains("reopen it"), problem);
             assertTrue(health.describe().startsWith("Live, but not ready\n"), health.describe());
         }
     }
 
-    /** A write of which nobody knows how far it came stops the store as well, though no force failed. */
+    /** A write with an unknown outcome also stops the store, although no fsync failed. */
     @Test
     void otherFatalErrorIsNotReportedAsFailedFsync() throws IOException {
         GateDirectory gated = new GateDirectory(disk);
@@ -103,7 +103,7 @@ class HealthReportTest {
             store.put(Keys.value(1, 8), Keys.value(1, 100));
             GateDirectory.Rule broken = gated.rule((act, name, position, length) -> {
                 if (act == GateDirectory.FileOp.WRITE) {
-                    throw new IllegalStateException("nobody knows how much was written");
+                    throw new IllegalStateException("write outcome unknown");
                 }
             });
             assertThrows(StoreFailedException.class, () -> store.put(Keys.value(2, 8), Keys.value(2, 100)));
@@ -191,7 +191,7 @@ class HealthReportTest {
             assertTrue(health.live() && health.writable());
             assertNull(health.disk());
             assertFalse(health.ready());
-            assertTrue(health.problems().get(0).startsWith("Nobody knows how much room"), health::describe);
+            assertTrue(health.problems().get(0).startsWith("Cannot determine the free disk space"), health::describe);
             disk.heal();
             assertTrue(store.health().ready());
         }

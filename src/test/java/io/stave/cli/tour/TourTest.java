@@ -93,14 +93,13 @@ class TourTest {
         assertEquals(
                 changes / 2 + ChildMain.WRITERS - 1,
                 result.death().changes() + result.death().inFlight(),
-                "it had leave for no more changes than these");
+                "the child was permitted exactly this many changes");
 
         assertEquals(
                 List.of(
                         "after SIGKILL",
                         "all changes made",
                         "after the merge",
-                        "reopened after close",
                         "reopened from hints",
                         "reopened without hints"),
                 result.verdicts().stream().map(TourChecker.CheckResult::moment).toList());
@@ -109,7 +108,7 @@ class TourTest {
         assertEquals(result.death().inFlight(), killed.inFlight());
         assertEquals(0, killed.changedOnDisk(), "drafts, too, are compared with the disk");
         int deletes = plan.count(Role.DELETE);
-        for (TourChecker.CheckResult verdict : result.verdicts().subList(1, 6)) {
+        for (TourChecker.CheckResult verdict : result.verdicts().subList(1, 5)) {
             assertEquals(
                     new TourChecker.CheckResult(
                             verdict.moment(), FILES - deletes, FILES - deletes, deletes, deletes, 0, 0, List.of()),

@@ -53,7 +53,7 @@ class ManifestRollbackTest {
                 .end("two sessions");
         CorruptionException e = refusal(rolledBack(image, 0));
         assertEquals("MANIFEST", e.file());
-        assertEquals("a manifest that knows of " + SegmentNames.segment(2), e.expected());
+        assertEquals("a manifest that covers " + SegmentNames.segment(2), e.expected());
         assertEquals("one that reserved segment ids up to 1: an older one was put back", e.actual());
     }
 

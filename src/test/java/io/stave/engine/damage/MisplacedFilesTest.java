@@ -132,7 +132,7 @@ class MisplacedFilesTest {
     void missingManifestIsRejectedIfDataExists() {
         assertCorrupt(
                 "MANIFEST",
-                "a manifest, for the directory holds " + hint(FIRST),
+                "a manifest, because the directory holds " + hint(FIRST),
                 "no file",
                 store().delete("MANIFEST"));
         assertCorrupt("MANIFEST", "a header of 64 bytes", "0 bytes", store().length("MANIFEST", 0));

@@ -26,8 +26,7 @@ class FileErrorsTest {
     void reasonIsAddedIfTheExceptionHasNone() {
         assertEquals("a: no such file or directory", FileErrors.describe(new NoSuchFileException("a")));
         assertEquals("a: not a directory", FileErrors.describe(new NotDirectoryException("a")));
-        assertEquals(
-                "a: there is a file of this name already", FileErrors.describe(new FileAlreadyExistsException("a")));
+        assertEquals("a: file already exists", FileErrors.describe(new FileAlreadyExistsException("a")));
         assertEquals(
                 "a: Read-only file system",
                 FileErrors.describe(new FileSystemException("a", null, "Read-only file system")));

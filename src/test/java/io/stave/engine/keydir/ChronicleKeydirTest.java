@@ -141,7 +141,7 @@ class ChronicleKeydirTest {
             RecordFeed feed = filler.feed(lost -> {});
             Error e = assertThrows(OutOfMemoryError.class, () -> feed.offer(0, 1, key(1, 10), 1, false, 1, 1, 1, 0));
             assertTrue(
-                    e.getMessage().contains("no memory outside the heap for a map of 566935683072 keys"),
+                    e.getMessage().contains("not enough off-heap memory for a map of 566935683072 keys"),
                     e::getMessage);
         }
     }

@@ -302,7 +302,7 @@ class BackgroundMergeThreadTest {
                     .filter(entry -> entry.getKey().getName().equals(THREAD))
                     .flatMap(entry -> Stream.of(entry.getValue()))
                     .anyMatch(frame -> frame.getClassName().equals(MergeRateLimiter.class.getName())
-                            && frame.getMethodName().equals("rest"));
+                            && frame.getMethodName().equals("sleepUntil"));
         });
         return puts.get();
     }

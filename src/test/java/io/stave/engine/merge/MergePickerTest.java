@@ -88,7 +88,7 @@ class MergePickerTest {
         MergePlan plan = next(POLICY, segment(1, 8100, 1900), segment(2, 9000, 0));
         assertTrue(plan.isEmpty());
         assertEquals(0, plan.reclaimableBytes());
-        assertEquals("18.9 % to reclaim, which is below every limit of the policy", reason(plan, 1));
+        assertEquals("18.9% to reclaim, which is below every limit of the policy", reason(plan, 1));
         assertEquals("nothing to reclaim", reason(plan, 2));
     }
 
@@ -98,7 +98,7 @@ class MergePickerTest {
         assertEquals(List.of(2L), plan.segmentIds());
         assertEquals(4000, plan.reclaimableBytes());
         assertEquals(6000 + HEADER, plan.liveBytes());
-        assertTrue(reason(plan, 3).startsWith("9.9 % to reclaim, others"), () -> reason(plan, 3));
+        assertTrue(reason(plan, 3).startsWith("9.9% to reclaim, others"), () -> reason(plan, 3));
     }
 
     @Test
@@ -159,7 +159,7 @@ class MergePickerTest {
     @Test
     void dueTombstonesCountAboveAQuarterOfTheRatio() {
         Candidate few = tombstones(1, 9500, 0, 400, true);
-        assertTrue(next(POLICY, few, segment(2, 8000, 2000)).isEmpty(), "dead bytes alone are 10 %");
+        assertTrue(next(POLICY, few, segment(2, 8000, 2000)).isEmpty(), "dead bytes alone are 10%");
         MergePlan plan = next(POLICY, tombstones(1, 6000, 0, 4000, true), segment(2, 9000, 1000));
         assertEquals(List.of(1L), plan.segmentIds());
         assertEquals(4000, plan.reclaimableBytes());
