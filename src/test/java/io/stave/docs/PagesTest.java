@@ -56,9 +56,9 @@ class PagesTest {
             "java.util.zip",
             "org.jspecify.annotations");
 
-    /** Headers of HTTP, an annotation of Spring, and types younger than the oldest JDK these tests run on. */
+    /** HTTP headers, a gRPC method, a Spring annotation, and types that Java 17 lacks. */
     private static final Set<String> FOREIGN =
-            Set.of("Cacheable", "ETag", "Bearer", "Allow", "Host", "Origin", "Arena", "MemorySegment");
+            Set.of("Cacheable", "ETag", "Bearer", "Allow", "Host", "Origin", "Watch", "Arena", "MemorySegment");
 
     /** In the name of a file, or as a dependency. */
     private static final Pattern VERSION = Pattern.compile(

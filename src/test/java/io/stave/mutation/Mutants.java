@@ -72,6 +72,9 @@ final class Mutants {
     }
 
     private static Mutant parse(List<String> entry) {
+        if (entry.stream().filter(line -> line.startsWith("upholds: ")).count() > 1) {
+            throw new IllegalStateException("missing " + END + " after mutant '" + entry.get(0) + "'");
+        }
         List<Edit> edits = new ArrayList<>();
         int end = entry.size();
         for (int start = end - 1; start > 0; start--) {
