@@ -246,7 +246,7 @@ enum ClusterFault {
             cluster.kill(node);
             cluster.wipe(node);
             cluster.start(node);
-            cluster.await(node, "taking over the data");
+            cluster.await(node, "installing a snapshot", "taking over the data"); // the latter in 0.3.0
             cluster.kill(leader);
         }
     },

@@ -314,7 +314,7 @@ public final class RegionScenario {
 
     private void goOn(long cut, Set<Integer> arrived) throws Exception {
         until("eu knows that nobody leads", () -> stave(3, "recover").contains("Nothing was done"));
-        until("eu goes on", () -> stave(3, "recover", "--confirm").contains("The cluster goes on"));
+        until("eu goes on", () -> stave(3, "recover", "--confirm").contains("The cluster has recovered"));
         until("those in eu vote", () -> votes(4, EU, EU.size()));
         check(put(4, "after") > highest, "versions are higher than all that us has given");
         try (ServerConnection connection = connect(4)) {
@@ -346,7 +346,7 @@ public final class RegionScenario {
                     "node " + node + " stays out",
                     () -> ask(node, "GET /kv/first").status() == 503);
             Jvm process = nodes.get(node);
-            until("it says why", () -> process.output().contains("the cluster has gone on without this node"));
+            until("it says why", () -> process.output().contains("the cluster was recovered without this node"));
         }
         try (ServerConnection connection = connect(3)) {
             check(connection.call(connection.get("after")).isDone(), "eu has what it had");

@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A cluster of server processes with fault injection. {@link #heal} undoes all faults. */
@@ -458,10 +459,10 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until a node has said something. */
-    void await(int which, String text) throws InterruptedException {
+    /** Waits until a node has logged a message. Pass the current wording, and that of 0.3.0 if it differs. */
+    void await(int which, String... wordings) throws InterruptedException {
         Jvm process = nodes.get(which).process;
-        process.await(TIMEOUT, () -> process.output().contains(text), text);
+        process.await(TIMEOUT, () -> Stream.of(wordings).anyMatch(process.output()::contains), wordings[0]);
     }
 
     void pause(int which) throws IOException, InterruptedException {
@@ -599,7 +600,7 @@ final class TestCluster implements AutoCloseable {
                 wasHelped = true;
             } else if ((which == spoilt || spoilt == NO_NODE && node.losses.get() > 0)
                     && node.isAlive()
-                    && node.hasSaid("Restart it: then it joins")) {
+                    && node.hasSaid("Restart it, and it will rejoin", "Restart it: then it joins")) {
                 kill(which);
                 clients.plain().loseHandedOff(which);
                 wasHelped = true;

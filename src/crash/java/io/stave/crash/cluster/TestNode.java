@@ -133,7 +133,7 @@ final class TestNode {
 
     /** A replica that the others find different is replaced, and nobody would notice that either. */
     void requireNoDifference() {
-        if (!hadBadDisk && hasSaid("is not that of the majority")) {
+        if (!hadBadDisk && hasSaid("differs from the majority", "is not that of the majority")) {
             throw new AssertionError("a node whose disk is sound has other data than the rest:\n" + process.output());
         }
     }
@@ -147,9 +147,10 @@ final class TestNode {
         }
     }
 
-    boolean hasSaid(String text) {
+    /** Whether the last process logged a message. Pass the current wording, and that of 0.3.0 if it differs. */
+    boolean hasSaid(String... wordings) {
         Jvm last = process;
-        return last != null && last.output().contains(text);
+        return last != null && Stream.of(wordings).anyMatch(last.output()::contains);
     }
 
     /** In how many lines its last process has said something. */

@@ -116,7 +116,7 @@ final class RdbReader {
                 commands += List.of("SELECT", "MULTI", "EXEC").contains(name.toUpperCase(Locale.ROOT)) ? 0 : 1;
             } else if (!line.startsWith("#") && !EOF_MARK.matcher(line.trim()).matches()) {
                 throw new RdbException(
-                        "unexpected data after the end of the dump, possibly a second dump: import one dump at a time");
+                        "unexpected data after the end of the dump (possibly a second dump): import one dump at a time");
             }
         }
     }

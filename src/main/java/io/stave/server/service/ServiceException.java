@@ -28,7 +28,10 @@ public final class ServiceException extends RuntimeException {
         UNAVAILABLE,
         /** The key's stored data is corrupt. */
         DAMAGED,
-        /** The write may or may not have been applied. */
+        /**
+         * The write may or may not have been applied. Redis clients get no code for this and match the documented words
+         * "may have taken effect or not", so messages must keep them.
+         */
         OUTCOME_UNKNOWN,
         /** An atomic operation spans several slots of a sharded cluster. */
         CROSS_SLOT,

@@ -112,7 +112,7 @@ public final class AccessControl {
                 tokens = tokens(lines(file));
                 read = now;
                 lastError = null;
-                LOG.log(Level.INFO, "tokens reloaded: there are " + tokens.size());
+                LOG.log(Level.INFO, "tokens reloaded: " + tokens.size() + " in total");
             }
         } catch (IOException | RuntimeException e) {
             String now = String.valueOf(e.getMessage());

@@ -83,7 +83,7 @@ class AdmissionTest {
                 secret(new byte[0]),
                 Fields.concat(FeatureVersions.encode(FeatureVersions.LATEST), Fields.of()))) {
             String why = String.valueOf(refusal(ControlPlane.JOIN, request).getMessage());
-            assertTrue(why.contains("the secret is not of this cluster"), why);
+            assertTrue(why.contains("the secret does not belong to this cluster"), why);
         }
     }
 

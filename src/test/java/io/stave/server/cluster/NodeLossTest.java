@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(600)
 class NodeLossTest extends TestNodes {
 
-    /** Two regions have gone on without a third, and without each other. */
+    /** Two regions have recovered without a third, and without each other. */
     @Test
     void onlyOneOfTwoRecoveredPartsSurvives() throws Exception {
         beginAnew();
@@ -67,10 +67,10 @@ class NodeLossTest extends TestNodes {
         assertTrue(begun.containsFields("last"));
         Struct smaller = Fields.of("epoch", 1, "members", List.of("a:1:5"), "lost", List.of(self, "b:2:6", "c:3:7"));
         Struct unused = MembershipTest.ask(node, node, StateProtocol.STATE.name(), smaller);
-        assertFalse(node.health().problems().toString().contains("gone on without"));
+        assertFalse(node.health().problems().toString().contains("recovered without"));
         Struct larger = Fields.of("epoch", 1, "members", others, "lost", List.of(self));
         Struct unusedToo = MembershipTest.ask(node, node, StateProtocol.STATE.name(), larger);
-        until(() -> node.health().problems().toString().contains("gone on without this node"));
+        until(() -> node.health().problems().toString().contains("recovered without this node"));
     }
 
     @Test
@@ -146,7 +146,7 @@ class NodeLossTest extends TestNodes {
         // The others may have elected it while they stopped, and as leader it would bring the older one up to date.
         until(() -> newer.shards().home().contact().isLost());
         nodes.add(open(3));
-        until(() -> recovery("node3", false).contains(address(newer) + " has joined while this node was away"));
+        until(() -> recovery("node3", false).contains(address(newer) + " joined while this node was down"));
         until(() -> recovery("node4", true).isEmpty());
         awaitReady(0);
         assertEquals(2, once(0, new Add(key("k"), 1)));

@@ -188,7 +188,7 @@ class RegionsTest extends TestNodes {
         List<ClusterService> lost = List.of(open(0), open(1));
         try {
             until(() -> lost.stream()
-                    .allMatch(node -> node.health().problems().toString().contains("has gone on without this node")));
+                    .allMatch(node -> node.health().problems().toString().contains("was recovered without this node")));
             for (ClusterService node : lost) {
                 assertThrows(CompletionException.class, () -> node.get(key("counter"), Consistency.ONE)
                         .join());

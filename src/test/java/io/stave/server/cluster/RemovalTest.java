@@ -14,12 +14,20 @@ class RemovalTest {
 
     @Test
     void errorSaysOnceThatTheNodeMayStillLeave() {
-        String why = "no other node takes the lead now";
+        String why = "no other node has taken over leadership yet";
         ServiceException told =
                 MembershipService.mayLeave(new CompletionException(new ServiceException(Reason.UNAVAILABLE, why)));
         String message = String.valueOf(told.getMessage());
         assertTrue(message.startsWith(why) && message.contains("may leave"), message);
         assertEquals(Reason.UNAVAILABLE, told.reason());
         assertEquals(message, MembershipService.mayLeave(told).getMessage(), "the next leader has said so already");
+    }
+
+    @Test
+    void hintFromAnOlderLeaderIsNotRepeated() {
+        String released = "no other node takes the lead now. If the node is still joining, it may leave all the same;"
+                + " 'stave cluster status' shows that";
+        ServiceException forwarded = new ServiceException(Reason.UNAVAILABLE, released);
+        assertEquals(released, MembershipService.mayLeave(forwarded).getMessage());
     }
 }

@@ -255,7 +255,7 @@ class ClusterCommandTest {
                     Thread.onSpinWait();
                 }
             }
-            assertTrue(run(new HandOffsCommand(terminal), first).contains("No write came too late"));
+            assertTrue(run(new HandOffsCommand(terminal), first).contains("No write arrived too late"));
         }
     }
 

@@ -222,7 +222,7 @@ class SettingsTest {
         StartException refusal = assertThrows(
                 StartException.class,
                 () -> TestServer.in(directory).host("192.0.2.1", true).start());
-        assertEquals("this machine has no address '192.0.2.1'; name one that it has", refusal.getMessage());
+        assertEquals("this machine has no address '192.0.2.1'; use one of its addresses", refusal.getMessage());
     }
 
     @Test

@@ -190,7 +190,7 @@ class OpenApiTest {
             }
             String refusal = send(method.toUpperCase(Locale.ROOT), path.replace("{key}", "k") + "?tll=1", "x")
                     .body();
-            Matcher known = Pattern.compile("there is no parameter 'tll' here, but ([a-z0-9, ]+)\"")
+            Matcher known = Pattern.compile("unknown parameter 'tll'; allowed: ([a-z0-9, ]+)\"")
                     .matcher(refusal);
             assertEquals(
                     known.find() ? new TreeSet<>(Arrays.asList(known.group(1).split(", "))) : Set.of(),

@@ -145,7 +145,7 @@ class RdbReaderTest {
                                 "value")),
                 0);
         assertEquals(
-                "{of type hash with a template, which only a running Redis tells=2, of type stream=2, string=1}",
+                "{of type hash with a template, which can only be imported from a running Redis=2, of type stream=2, string=1}",
                 redis.kinds.toString());
     }
 

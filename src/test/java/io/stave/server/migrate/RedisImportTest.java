@@ -200,11 +200,11 @@ class RedisImportTest {
             Run known = run(redis(old), "--to=https://:" + token + "@" + host, "--ca=" + certificate);
             assertEquals(0, known.code, known.out);
             Run plain = run("redis://127.0.0.1:" + server.redisPort(), to(old));
-            assertTrue(plain.code == 1 && plain.out.contains("begins with rediss://"), plain.out);
+            assertTrue(plain.code == 1 && plain.out.contains("start the address with rediss://"), plain.out);
             Run both = run(redis(old), "--to=https://127.0.0.1:" + old.httpPort());
-            assertTrue(both.code == 1 && both.out.contains("it has no TLS"), both.out);
+            assertTrue(both.code == 1 && both.out.contains("it does not use TLS"), both.out);
             Run secure = run("rediss://127.0.0.1:" + old.redisPort(), to(old));
-            assertTrue(secure.code == 1 && secure.out.contains("without it the address begins"), secure.out);
+            assertTrue(secure.code == 1 && secure.out.contains("for plaintext, start the address"), secure.out);
             // Back over the port for the Redis protocol, with TLS too.
             Run back = run("rediss://:" + token + "@127.0.0.1:" + server.redisPort(), to(old), "--ca=" + certificate);
             assertEquals(0, back.code, back.out);
@@ -326,7 +326,7 @@ class RedisImportTest {
             Run part = run(file.toString(), to(server));
             assertEquals(1, part.code);
             assertTrue(
-                    part.out.contains("1 later write of this append-only file, behind its dump, is missing"), part.out);
+                    part.out.contains("1 later write of this append-only file, after its dump, is missing"), part.out);
             Files.write(
                     file,
                     new DumpWriter("REDIS0011").add(250, "aof-base", 0xc0, 1).endWithChecksum());
@@ -361,7 +361,7 @@ class RedisImportTest {
                 ServerSocket part = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             CompletableFuture<Void> answers = CompletableFuture.runAsync(() -> answerAsPart(part));
             Run run = run("--delete", "redis://127.0.0.1:" + part.getLocalPort(), to(server));
-            assertTrue(run.code == 2 && run.out.contains("the other servers of the cluster"), run.out);
+            assertTrue(run.code == 2 && run.out.contains("the cluster's other nodes"), run.out);
             answers.join();
         }
     }
@@ -421,7 +421,7 @@ class RedisImportTest {
                 "there is no file " + typo + "; did you mean dump.rdb?",
                 run(typo.toString()).out.strip());
         assertTrue(run(log.toString()).out.contains("is an append-only file"));
-        assertTrue(run(dump.getParent().toString()).out.contains("name the dump in it"));
+        assertTrue(run(dump.getParent().toString()).out.contains("specify the dump in it"));
     }
 
     private record Redis(Process process, int port) {}
@@ -473,7 +473,7 @@ class RedisImportTest {
         ServerClient server = new ServerClient(address, null, (SSLSocketFactory) SSLSocketFactory.getDefault());
         IOException failure = assertThrows(
                 IOException.class, () -> server.put(0, new byte[] {1}, null, null, 0, InputStream.nullInputStream()));
-        assertTrue(failure.getMessage().startsWith("no Stave server answers at " + address), failure.getMessage());
+        assertTrue(failure.getMessage().startsWith("cannot reach a Stave server at " + address), failure.getMessage());
         CommandException atTheStart = assertThrows(CommandException.class, server::check);
         assertTrue(atTheStart.getMessage().startsWith(failure.getMessage() + ": start"), atTheStart.getMessage());
     }

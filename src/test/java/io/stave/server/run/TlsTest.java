@@ -111,14 +111,14 @@ class TlsTest {
         String soon = certificates.problems(end.minus(Duration.ofDays(6))).get(0);
         assertTrue(soon.contains(certificate + " expires on " + end), soon);
         String late = certificates.problems(end.plusSeconds(1)).get(0);
-        assertTrue(late.contains("has expired"), late);
+        assertTrue(late.contains("expired on"), late);
     }
 
     @Test
     void keyWithoutACertificateIsRejected() throws IOException {
         use("first", 1_000);
         StartException refusal = assertThrows(StartException.class, () -> Server.start(settings(null)));
-        assertEquals("TLS takes a certificate and its key: --tls-cert and --tls-key", refusal.getMessage());
+        assertEquals("TLS requires a certificate and its key: --tls-cert and --tls-key", refusal.getMessage());
     }
 
     private Settings settings(@Nullable Path chain) {

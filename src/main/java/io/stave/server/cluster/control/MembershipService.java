@@ -59,8 +59,10 @@ public final class MembershipService {
     /** A joining node gets a response within this time and asks again, since it must first receive all data. */
     private static final int ADD_RESPONSE_SECONDS = 3;
 
-    private static final String MAY_LEAVE =
-            ". If the node is still joining, it may leave anyway; check with 'stave cluster status'";
+    /** How {@link #MAY_LEAVE} begins in every release, so that it is recognized in an older peer's error too. */
+    private static final String MAY_LEAVE_PREFIX = ". If the node is still joining, it may leave";
+
+    private static final String MAY_LEAVE = MAY_LEAVE_PREFIX + " anyway; check with 'stave cluster status'";
 
     private final CertificateAuthority authority;
     private final ControlPlane control;
@@ -257,7 +259,7 @@ public final class MembershipService {
     public static ServiceException mayLeave(Throwable failure) {
         ServiceException refusal = RemoteShard.toServiceException(failure);
         String why = String.valueOf(refusal.getMessage());
-        return why.endsWith(MAY_LEAVE) ? refusal : new ServiceException(refusal.reason(), why + MAY_LEAVE);
+        return why.contains(MAY_LEAVE_PREFIX) ? refusal : new ServiceException(refusal.reason(), why + MAY_LEAVE);
     }
 
     /**

@@ -54,7 +54,7 @@ public final class Proposal implements Closure {
     public static ServiceException unknown(String why) {
         return new ServiceException(
                 Reason.OUTCOME_UNKNOWN,
-                "the leader was lost during this write, which may or may not have taken effect: " + why);
+                "the leader was lost during this write, which may have taken effect or not: " + why);
     }
 
     /** For a write that was applied, but whose TTL cannot be guaranteed from now on: a lock must not be relied on. */

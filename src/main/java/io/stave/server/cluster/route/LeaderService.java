@@ -131,7 +131,7 @@ public final class LeaderService {
         return taken.thenApply(result -> result instanceof Attempt.Retryable ? ByteString.EMPTY : encode(result))
                 .exceptionally(failure -> encode(Attempt.failed(new ServiceException(
                         Reason.OUTCOME_UNKNOWN,
-                        "the leader could not send its reply, so this write may or may not have taken effect: "
+                        "the leader could not send its reply, so this write may have taken effect or not: "
                                 + RemoteShard.toServiceException(failure).getMessage()))));
     }
 

@@ -143,7 +143,7 @@ public final class CommandArgs {
 
     public static ReplyException tooLong() {
         return new ReplyException("ERR string exceeds maximum allowed size of " + MAX_BUFFERED_LENGTH
-                + " bytes for this command; longer strings can only be written with SET, and read");
+                + " bytes for this command; longer strings can only be read, or written with SET");
     }
 
     public NamespacedKey key(int index, Namespace namespace) {

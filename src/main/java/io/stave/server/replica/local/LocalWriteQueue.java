@@ -244,8 +244,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
     private static ServiceException unknown(Throwable failure) {
         return new ServiceException(
                 Reason.OUTCOME_UNKNOWN,
-                "the store has stopped during this write, which may or may not have taken effect: "
-                        + failure.getMessage(),
+                "the store has stopped during this write, which may have taken effect or not: " + failure.getMessage(),
                 failure);
     }
 

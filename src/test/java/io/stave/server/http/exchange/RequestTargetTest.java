@@ -15,7 +15,7 @@ class RequestTargetTest {
         for (String query : new String[] {"ttl=5&ttl=6000", "ttl=5&namespace=a&ttl=5", "ttl&ttl="}) {
             RequestTarget target = RequestTarget.of("/kv/a?" + query);
             HttpException refusal = assertThrows(HttpException.class, () -> target.allow("ttl", "namespace"), query);
-            assertEquals("the parameter 'ttl' is there more than once", refusal.getMessage());
+            assertEquals("the parameter 'ttl' is given more than once", refusal.getMessage());
         }
         RequestTarget.of("/kv/a?ttl=5&&namespace=ttl&").allow("ttl", "namespace");
     }

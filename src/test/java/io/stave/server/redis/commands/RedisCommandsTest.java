@@ -211,7 +211,7 @@ class RedisCommandsTest {
         Object[] words = new Object[100];
         Arrays.fill(words, "a");
         words[0] = "MGET";
-        assertTrue(client.call(words).startsWith("-ERR the values together have more than"));
+        assertTrue(client.call(words).startsWith("-ERR the values total more than"));
         assertEquals("+PONG", client.call("PING"));
     }
 

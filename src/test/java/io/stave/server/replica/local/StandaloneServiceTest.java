@@ -232,9 +232,10 @@ class StandaloneServiceTest {
                 Map.of());
         run(put(KEY, "1", Condition.NONE));
         fails.set(true);
-        assertEquals(
-                Reason.OUTCOME_UNKNOWN,
-                reason(service.execute(Transaction.of(put(KEY, "2", Condition.NONE)), Consistency.QUORUM)));
+        var failed = service.execute(Transaction.of(put(KEY, "2", Condition.NONE)), Consistency.QUORUM);
+        assertEquals(Reason.OUTCOME_UNKNOWN, reason(failed));
+        String message = assertThrows(CompletionException.class, failed::join).getMessage();
+        assertTrue(message.contains("may have taken effect or not"), "Redis clients match these words: " + message);
         Result written = null;
         while (written == null) {
             try {

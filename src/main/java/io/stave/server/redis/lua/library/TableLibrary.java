@@ -9,7 +9,6 @@ import io.stave.server.redis.lua.LuaString;
 import io.stave.server.redis.lua.LuaTable;
 import io.stave.server.redis.lua.Operators;
 import java.io.ByteArrayOutputStream;
-import java.util.Arrays;
 
 /** The {@code table} library. */
 final class TableLibrary {
@@ -151,14 +150,5 @@ final class TableLibrary {
 
     private static boolean isLess(LuaState run, Object a, Object b, Object less) {
         return less == NIL ? Operators.isLess(run, a, b) : Operators.isTrue(Operators.first(run.call(less, a, b)));
-    }
-
-    /** Returns the values without trailing nils. */
-    static Object[] trimmed(Object[] values) {
-        int count = values.length;
-        while (count > 0 && values[count - 1] == NIL) {
-            count--;
-        }
-        return Arrays.copyOf(values, count);
     }
 }
