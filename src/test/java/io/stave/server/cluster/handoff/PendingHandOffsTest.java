@@ -90,7 +90,7 @@ class PendingHandOffsTest {
         node = SimulatedMember.node(
                 directory, fake(NodeHost.class, (proxy, method, given) -> switch (method.getName()) {
                     case "nanos" -> nanos;
-                    case "after" -> timers.add((Runnable) given[1]);
+                    case "schedule" -> timers.add((Runnable) given[1]);
                     default -> method.invoke(real, given);
                 }));
         GroupContext context = GroupContext.of(GroupContext.HOME, directory, SELF, node, () -> {});
@@ -109,7 +109,7 @@ class PendingHandOffsTest {
                 ShardSource.class,
                 (proxy, method, given) -> method.getName().equals("map") ? ShardMap.UNSHARDED : shard);
         HandOffPeers others = fake(
-                HandOffPeers.class, (proxy, method, given) -> method.getName().equals("answering") ? List.of() : null);
+                HandOffPeers.class, (proxy, method, given) -> method.getName().equals("responding") ? List.of() : null);
         handOffs = new HandOffService(SELF, node, shards, others, new Router(shards), () -> true);
 
         write(put("old"));

@@ -140,7 +140,7 @@ class ProcedureClientTest extends TestNodes {
         AtomicInteger tries = new AtomicInteger();
         NodeHost frozen = (NodeHost) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {NodeHost.class}, (proxy, method, arguments) -> {
-                    nanosAhead += method.getName().equals("after") ? TimeUnit.MINUTES.toNanos(3) : 0;
+                    nanosAhead += method.getName().equals("schedule") ? TimeUnit.MINUTES.toNanos(3) : 0;
                     return method.invoke(home.machine(), arguments);
                 });
         CompletableFuture<Object> answer = Retry.until(
