@@ -5,9 +5,6 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.stave.TestDepth;
 import io.stave.server.cluster.control.Simulation.Violation;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -125,19 +122,32 @@ class InterruptionTest {
     }
 
     @Test
-    void documentedCaseCountsAreCurrent() throws IOException {
+    void everyProcedureKeepsItsNumberOfCases() {
         List<String> table = new ArrayList<>();
         for (SimulatedProcedure procedure : SimulatedProcedure.values()) {
             String name = procedure.name().toLowerCase(Locale.ROOT).replace('_', ' ');
             table.add(row(name, one -> one.procedure() == procedure));
         }
         table.add(row("all", one -> true));
-        List<String> shown = Files.readAllLines(Path.of("docs/TESTING.md")).stream()
-                .dropWhile(line -> !line.startsWith("| Simulated cases |"))
-                .skip(2)
-                .takeWhile(line -> line.startsWith("|"))
-                .toList();
-        assertEquals(String.join("\n", table), String.join("\n", shown));
+        assertEquals("""
+                | found | 252 | 828 |
+                | add | 168 | 528 |
+                | rejoin | 180 | 648 |
+                | remove | 48 | 720 |
+                | remove leader | 96 | 816 |
+                | remove to two | 54 | 270 |
+                | remove leader to two | 90 | 342 |
+                | replace leader | 264 | 936 |
+                | replace lost | 180 | 648 |
+                | recover | 132 | 276 |
+                | primary | 0 | 3,528 |
+                | primary to two | 960 | 0 |
+                | divide | 324 | 180 |
+                | repair | 0 | 252 |
+                | restart | 414 | 666 |
+                | upgrade | 450 | 702 |
+                | all | 3,612 | 11,340 |
+                """.lines().toList(), table);
     }
 
     private static String row(String name, Predicate<Interruption> isCounted) {
