@@ -290,7 +290,7 @@ class ClusterCommandTest {
                 run(new ClusterCommand.Create(terminal), data, "--cluster-address=127.0.0.1:" + TourNode.freePort());
         try (Server server = start(data, null)) {
             String said = run(new ClusterCommand.Shards(terminal), data, "2");
-            assertTrue(said.contains("lies in 2 shards"), said);
+            assertTrue(said.contains("is in 2 shards"), said);
             assertTrue(run(new ClusterStatusCommand(terminal), data).contains("8192-16383"));
             try (JedisCluster jedis = new JedisCluster(new HostAndPort("127.0.0.1", server.redisPort()), 60_000)) {
                 for (int i = 0; i < 100; i++) {

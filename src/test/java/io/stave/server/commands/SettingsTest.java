@@ -104,7 +104,7 @@ class SettingsTest {
         Settings settings = settings(Map.of(), "--data", data.toString(), "--http-port=0", "--redis-port=0");
         StartException refusal =
                 assertThrows(StartException.class, () -> Server.start(settings).close());
-        assertTrue(refusal.getMessage().contains("had the data of the node 127.0.0.1:1"), refusal.getMessage());
+        assertTrue(refusal.getMessage().contains("used to hold the data of node 127.0.0.1:1"), refusal.getMessage());
     }
 
     /** Else the data of whoever tries the server here would become a part of the project. */

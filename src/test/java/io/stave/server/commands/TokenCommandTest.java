@@ -59,7 +59,7 @@ class TokenCommandTest {
         run(new TokenCommand.Delete(terminal), directory, "first");
         assertEquals("", err.toString(StandardCharsets.UTF_8));
         run(new TokenCommand.Delete(terminal), directory, "second");
-        assertTrue(err.toString(StandardCharsets.UTF_8).contains("everybody"), err.toString());
+        assertTrue(err.toString(StandardCharsets.UTF_8).contains("open to all local users"), err.toString());
     }
 
     @Test

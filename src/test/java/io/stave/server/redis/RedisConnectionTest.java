@@ -230,7 +230,7 @@ class RedisConnectionTest {
             assertEquals("+OK", client.call("AUTH", reader));
             client.play("""
                     GET a => nil
-                    SET a 1 => -NOPERM the token 'reader' may read, and this takes write
+                    SET a 1 => -NOPERM the token 'reader' may read, but this requires write
                     CLIENT LIST => -NOPERM*
                     MULTI => +OK
                     SET a 1 => -NOPERM*
@@ -249,7 +249,7 @@ class RedisConnectionTest {
                     EXEC => -EXECABORT*
                     GET a => 1
                     SELECT 0 => +OK
-                    GET a => -NOPERM the token 'shop' is good for the namespace shop alone
+                    GET a => -NOPERM the token 'shop' is limited to the namespace shop
                     FLUSHALL => -NOPERM*
                     """);
             assertEquals(

@@ -72,7 +72,7 @@ class ConsoleTest {
               };
               seen.push(await search('none'), await search('A/..'));
               await press('Follow changes');
-              await until(() => $('#detail').textContent.includes('appears here'));
+              await until(() => $('#detail').textContent.includes('appear here'));
               await fetch('kv/other', {method: 'PUT', body: 'value'});
               seen.push((await until(() => $('.changes li'))).textContent.replace(/^\\S+/, ''), fits());
               await fetch('kv/other', {method: 'DELETE'});
@@ -81,7 +81,7 @@ class ConsoleTest {
               (await until(() => $('#list li a'))).click();
               await until(() => $('#detail > pre'));
               await press('Delete');
-              await press('Delete it for good?');
+              await press('Delete permanently?');
               await until(() => $('#list').textContent.includes('None found. Searched 0 keys.'));
               return seen.join(' | ');
             })()

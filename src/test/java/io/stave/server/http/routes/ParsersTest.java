@@ -187,10 +187,12 @@ class ParsersTest {
             String put = "[{\"op\":\"delete\",\"key\":\"a\"},{\"op\":\"put\",\"key\":\"%s\",\"value\":\"%s\"}]";
             String key = assertThrows(HttpException.class, () -> parse(put.formatted("ab" + half, "")))
                     .getMessage();
-            assertTrue(key.startsWith("operation 2 of the batch: character 3 of 'key' is only half"), key);
+            assertTrue(key.startsWith("operation 2 of the batch: character 3 of 'key' is an unpaired surrogate"), key);
             String value = assertThrows(HttpException.class, () -> parse(put.formatted("a", half)))
                     .getMessage();
-            assertTrue(value.startsWith("operation 2 of the batch: character 1 of 'value' is only half"), value);
+            assertTrue(
+                    value.startsWith("operation 2 of the batch: character 1 of 'value' is an unpaired surrogate"),
+                    value);
         }
         // Bytes that other parsers take for a character: half of one, and a zero in two bytes.
         for (byte[] bytes : List.of(new byte[] {-19, -96, -67}, new byte[] {-64, -128}, new byte[] {-28})) {

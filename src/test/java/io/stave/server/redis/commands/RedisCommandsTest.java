@@ -327,7 +327,7 @@ class RedisCommandsTest {
                 GET a => 0
                 SELECT default => +OK
                 GET a => 0
-                SELECT a/b => -ERR a namespace has*
+                SELECT a/b => -ERR a namespace must have*
                 SELECT -1 => -ERR DB index is out of range
                 SELECT 5 => +OK
                 FLUSHDB => +OK
