@@ -199,7 +199,7 @@ class ParsersTest {
             String json = "[{\"op\":\"delete\",\"key\":\"" + new String(bytes, ISO_8859_1) + "\"}]";
             HttpException refusal = assertThrows(
                     HttpException.class, () -> BatchOperations.parse(Namespace.DEFAULT, json.getBytes(ISO_8859_1)));
-            assertTrue(refusal.getMessage().contains("byte 24 is not"), refusal.getMessage());
+            assertTrue(refusal.getMessage().contains("byte 24 is invalid"), refusal.getMessage());
         }
     }
 
