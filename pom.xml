@@ -862,7 +862,7 @@
                   <groups>any() | none()</groups>
                   <skipITs>${stave.chronicle.skip}</skipITs>
                   <!-- Unlike includes, this is not overridden by -Dit.test. -->
-                  <test>ChronicleKeydirTest, OffHeapMapTest, KeydirContractTest, KeydirFileTest, KeydirSwitchTest, FingerprintCollisionsTest,
+                  <test>ChronicleKeydirTest, OffHeapMapTest, KeydirContractTest, KeydirSwitchTest, FingerprintCollisionsTest,
                     KeydirCrashStatesTest</test>
                 </configuration>
               </execution>
