@@ -238,7 +238,7 @@ public interface Snapshot extends AutoCloseable {
      */
     record Position(long version, long segmentId, long offset) implements Serializable {
 
-        /** The beginning of any snapshot. */
+        /** The start of any snapshot. */
         public static final Position START = new Position(0, 0, 0);
 
         private static final Pattern FORM = Pattern.compile("(\\d{1,19})-(\\d{1,19})-(\\d{1,19})");

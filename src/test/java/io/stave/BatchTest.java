@@ -26,7 +26,7 @@ class BatchTest {
 
     private final Batch batch = new Batch();
 
-    /** What a batch shows, in words. */
+    /** Returns the batch's operations as strings. */
     static List<String> shown(Batch batch) {
         List<String> shown = new ArrayList<>();
         batch.forEach(new Batch.Visitor() {
@@ -191,7 +191,7 @@ class BatchTest {
         }
     }
 
-    /** What is kept of one filling has other sizes than the next one needs. */
+    /** The buffers retained from one use differ in size from those that the next use needs. */
     @Test
     void canBeReusedWithVaryingCountsAndSizes() {
         Random random = new Random(3);
@@ -209,7 +209,7 @@ class BatchTest {
         }
     }
 
-    /** Refuses by the length of a key and of a value as a store does, and stays as it was. */
+    /** A batch enforces the store's key and value length limits, and a rejected call leaves it unchanged. */
     @Test
     void invalidKeysAndValuesAreRejected() {
         batch.put(KEY, VALUE);

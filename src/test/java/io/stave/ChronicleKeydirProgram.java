@@ -40,7 +40,7 @@ final class ChronicleKeydirProgram {
         System.out.println("sockets: " + sockets());
     }
 
-    /** Those of a network: Java itself has one of another kind as soon as it has opened a file. */
+    /** Lists network sockets only: the JDK opens a socket of another kind as soon as it opens a file. */
     private static List<String> sockets() throws IOException {
         StringBuilder tables = new StringBuilder();
         for (String protocol : List.of("tcp", "tcp6", "udp", "udp6", "raw", "raw6")) {
@@ -62,7 +62,7 @@ final class ChronicleKeydirProgram {
         try {
             return Files.readSymbolicLink(descriptor).toString();
         } catch (IOException e) {
-            return "closed"; // the one that lists
+            return "closed"; // the descriptor of the listing itself
         }
     }
 }

@@ -11,7 +11,7 @@ public final class ClassPaths {
 
     private ClassPaths() {}
 
-    /** The class path that the classes come from, and no more. */
+    /** Returns the minimal class path that contains these classes. */
     public static String of(Class<?>... types) {
         return Stream.of(types).map(ClassPaths::location).distinct().collect(Collectors.joining(File.pathSeparator));
     }

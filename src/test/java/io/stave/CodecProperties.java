@@ -79,7 +79,7 @@ class CodecProperties {
                 () -> one + " and " + other);
     }
 
-    /** Two texts with the same bytes would be one key. */
+    /** Two strings with the same encoding would be the same key. */
     @Example
     void malformedInputIsRejected() {
         assertThrows(IllegalArgumentException.class, () -> Codec.STRING.encode("\ud800"));

@@ -149,7 +149,10 @@ class DefaultOverloadsTest {
         reached.clear();
     }
 
-    /** A store that writes down which full form was called; {@code get} finds {@link #value} under {@code present}. */
+    /**
+     * Returns a store that records which full overload was called; {@code get} finds {@link #value} under
+     * {@code present}.
+     */
     private Stave recorder(byte[] present) {
         InvocationHandler handler = (Object proxy, Method method, Object[] arguments) -> {
             if (method.isDefault()) {

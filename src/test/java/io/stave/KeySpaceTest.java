@@ -49,7 +49,7 @@ class KeySpaceTest {
         }
     }
 
-    /** One name is the beginning of another, and keys look like the rest of a name. */
+    /** One name is a prefix of another, and some keys look like the remainder of a name. */
     @Test
     void spacesAreIsolated() {
         List<KeySpace> spaces = List.of(store.space("a"), store.space("ab"), store.space("b"), store.space("a\u0001"));
@@ -103,7 +103,7 @@ class KeySpaceTest {
         assertEquals(Stave.NO_VERSION, carts.delete(bytes("1")));
     }
 
-    /** More than one batch of deletes. */
+    /** Needs more than one batch of deletes. */
     @Test
     void clearRemovesManyKeys() {
         KeySpace space = store.space("many");
@@ -147,7 +147,6 @@ class KeySpaceTest {
         assertNull(names.get(1));
     }
 
-    /** Arrays are equal if their contents are, where the map compares values. */
     @Test
     void arrayValuesAreComparedByContent() {
         ConcurrentMap<String, byte[]> map =
@@ -172,7 +171,7 @@ class KeySpaceTest {
         }
     }
 
-    /** A value that is equal to nothing else but itself. */
+    /** A value that equals only itself. */
     private record Box(byte[] bytes) {}
 
     @Test
@@ -188,7 +187,7 @@ class KeySpaceTest {
         assertArrayEquals(bytes("2"), map.get("a").bytes());
     }
 
-    /** To a codec for JSON null is a value like others. */
+    /** A JSON codec treats null as an ordinary value. */
     @Test
     void codecThatHandlesNullDoesNotRemoveOrHideKeys() {
         Codec<String> json = Codec.of(

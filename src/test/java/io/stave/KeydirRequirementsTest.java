@@ -35,7 +35,7 @@ class KeydirRequirementsTest {
     private static final String REFLECT = "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED";
     private static final List<String> FLAGS = List.of(JAVAC, LANG, REFLECT);
 
-    /** Lines about classes without which nobody gets into a network, and about the reporter's. */
+    /** Matches class-loading log lines for the JDK's networking classes and for the analytics reporter. */
     private static final Pattern NETWORK = Pattern.compile("\\] (java\\.net\\.(Server|Datagram|Multicast)?Socket"
             + "|java\\.net\\.http\\.[\\w.$]*|sun\\.net\\.www\\.protocol\\.https?\\.[\\w.$]*"
             + "|sun\\.nio\\.ch\\.(Net|NioSocketImpl)"
@@ -81,7 +81,7 @@ class KeydirRequirementsTest {
     @Test
     void missingCompilerModuleIsReported() throws Exception {
         List<String> flags = new ArrayList<>(FLAGS);
-        flags.remove(JAVAC); // Java warns about a flag for a module that is not there
+        flags.remove(JAVAC); // Java warns about a flag for a missing module
         flags.add("--limit-modules=java.base,java.logging,jdk.unsupported,java.management,java.naming");
         List<String> said = run(flags, WHOLE_CLASS_PATH);
         assertTrue(
@@ -102,7 +102,7 @@ class KeydirRequirementsTest {
         assertTrue(said.contains("flags: []"), said::toString);
     }
 
-    /** The reporter comes with the library unless somebody leaves it out. */
+    /** The analytics reporter is a transitive dependency unless it is excluded. */
     @Test
     void analyticsLibraryOnClassPathIsRejected() throws Exception {
         Path reporter = directory.resolve("reporter/net/openhft/chronicle/analytics/Analytics.class");
@@ -124,8 +124,8 @@ class KeydirRequirementsTest {
     }
 
     /**
-     * No file of its own anywhere it could write, not one class of the network loaded, no socket; and the reporter is
-     * not there.
+     * Checks that no file is left in any writable place, no networking class is loaded, no socket is open, and the
+     * reporter is absent.
      */
     @Test
     void noAnalyticsAreSentAndNoFilesLeftBehind() throws Exception {
@@ -146,7 +146,7 @@ class KeydirRequirementsTest {
         List<String> said = run(flags, WHOLE_CLASS_PATH, work);
         assertEquals(List.of("created: true", "keys: 3000", "created: false", "keys: 3000"), said.subList(0, 4));
         assertTrue(said.contains("sockets: []"), said::toString);
-        // JNA, which the library brings, makes itself a place; nothing is put there.
+        // JNA, a transitive dependency, creates its cache directory but leaves it empty.
         assertEquals(List.of(".cache", ".cache/JNA", ".cache/JNA/temp"), files(home));
         assertEquals(List.of(), files(work));
         assertEquals(List.of(), files(temporary));
@@ -163,7 +163,7 @@ class KeydirRequirementsTest {
         assertEquals(List.of(), network);
     }
 
-    /** The default asks for nothing of this: without the library, without flags. */
+    /** The default keydir needs neither the library nor JVM flags. */
     @Test
     void compactKeydirOpensWithoutTheLibrary() {
         assertFalse(ownClassPath().contains("chronicle"));

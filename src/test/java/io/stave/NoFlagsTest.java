@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Invariant I12: the JVM that runs the unit tests has no special flags, so the tested behaviour needs none. */
 class NoFlagsTest {
 
-    /** They only have code compiled sooner, and rubbish collected by one thread. */
+    /** These only speed up JIT compilation and select the single-threaded garbage collector. */
     private static final Set<String> ALLOWED_FLAGS = Set.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
 
     @Test

@@ -51,7 +51,7 @@ class OptionsTest {
         assertSame(clock, changed.clock());
         assertEquals(65_536, changed.snapshotBytes());
         assertSame(heard, changed.listener());
-        // The same in the opposite order: no setter may forget what another one set.
+        // Repeat in reverse order: no setter may lose what another one set.
         assertEquals(
                 changed,
                 Options.defaults()

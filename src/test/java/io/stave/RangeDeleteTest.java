@@ -74,7 +74,7 @@ class RangeDeleteTest {
         }
     }
 
-    /** They take several batches, and only the last one is forced. */
+    /** The deletes span several batches, and only the last one is fsynced. */
     @Test
     void largeRangeDeleteIsDurableAfterOneFsync() {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
@@ -94,7 +94,7 @@ class RangeDeleteTest {
         }
     }
 
-    /** To see whether a value has expired its record is read. */
+    /** Checking whether a value has expired reads its record. */
     @Test
     void corruptValuesAreDeletedToo() throws IOException {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {

@@ -46,7 +46,7 @@ class RedeployTest {
         try (URLClassLoader loader =
                 new URLClassLoader(classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
             thread.setContextClassLoader(loader);
-            loader.setDefaultAssertionStatus(false); // one compares records, see Snapshot.Position.equals
+            loader.setDefaultAssertionStatus(false); // an assertion compares records, see Snapshot.Position.equals
             @SuppressWarnings("unchecked")
             Consumer<Path> application = (Consumer<Path>) loader.loadClass(RedeployedApplication.class.getName())
                     .getConstructor()

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 class ReleasedApiTest {
 
-    /** What programs implement: a new method without a body there would break them. */
+    /** Interfaces that applications implement; a new abstract method would break them. */
     private static final Set<String> IMPLEMENTED_BY_USERS = Set.of(
             "io.stave.Batch$Visitor",
             "io.stave.RecoveryProgress",
@@ -70,7 +70,7 @@ class ReleasedApiTest {
     /** A class or interface: its header without the brace, and its members. */
     private record PublicType(String header, List<String> members) {
 
-        /** Whether the member is there; a method of an interface may have got a body. */
+        /** Whether the member exists; an abstract interface method may have become a default method. */
         boolean has(String member) {
             return members.contains(member) || members.contains(member.replace("public abstract ", "public default "));
         }
@@ -98,7 +98,7 @@ class ReleasedApiTest {
         PublicType type = new PublicType("", new ArrayList<>());
         for (String line : printed.lines().toList()) {
             if (line.startsWith("  ")) {
-                type.members.add(line.strip().replace("synchronized ", "")); // how it is done, not what
+                type.members.add(line.strip().replace("synchronized ", "")); // an implementation detail
             } else if (line.endsWith(" {")) {
                 type = new PublicType(line.substring(0, line.length() - 2), new ArrayList<>());
                 if (line.startsWith("public ")) {

@@ -38,8 +38,8 @@ class ReleasedStoresTest {
         Map<String, byte[]> expected = released();
 
         try (ReadOnlyStave reader = Stave.openReadOnly(directory)) {
-            // A reader sees what is known to be forced: the last write of a killed process shows after the next open
-            // for writing.
+            // A reader sees only what is known to be synced, so the last write of a killed process appears only after
+            // the next open for writing.
             Map<String, byte[]> forced = new TreeMap<>(expected);
             if (reader.get(bytes("last")) == null && name.equals("v1-killed")) {
                 forced.remove("last");
@@ -62,7 +62,7 @@ class ReleasedStoresTest {
         }
     }
 
-    /** What both stores hold. */
+    /** Returns the contents of both stores. */
     private static Map<String, byte[]> released() {
         Map<String, byte[]> values = new TreeMap<>();
         for (int i = 0; i < 2_100; i++) {
@@ -107,7 +107,7 @@ class ReleasedStoresTest {
         expected.put("upload", whole);
     }
 
-    /** Leaves garbage in every segment, so that a merge rewrites the files of the release. */
+    /** Leaves garbage in every segment, so that a merge rewrites the released version's files. */
     private static void replaceEveryThird(Stave store, Map<String, byte[]> expected) {
         Batch batch = new Batch();
         for (int i = 1; i < 2_000; i += 3) {

@@ -34,7 +34,9 @@ class RunnableJarsIT {
 
     private static final Pattern CLASS = Pattern.compile("(?!.*module-info).*\\.class");
 
-    /** Those whose jars have no licence in them because it is the one that Stave has too, or needs no notice. */
+    /**
+     * Libraries whose jars contain no licence file, because their licence is the same as Stave's or requires no notice.
+     */
     private static final Pattern WITHOUT = Pattern.compile("agrona|disruptor|jctools-core|jraft-core|jspecify"
             + "|metrics-core|netty-.*|picocli|prometheus-metrics-.*|reactive-streams|vertx-core.*");
 
@@ -73,7 +75,7 @@ class RunnableJarsIT {
         assertTrue(libraries >= 3, "only " + libraries + " libraries were found");
     }
 
-    /** Others may be there, of other versions. */
+    /** Jars of other versions may be present too. */
     private static Path newest(String kind) throws IOException {
         try (Stream<Path> files = Files.list(Path.of("target"))) {
             Path built = files.filter(file -> file.getFileName().toString().matches("stave-.*-" + kind + "\\.jar"))

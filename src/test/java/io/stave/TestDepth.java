@@ -14,7 +14,7 @@ public final class TestDepth {
 
     private TestDepth() {}
 
-    /** The number that belongs to this run. */
+    /** Returns the value for the current test depth. */
     public static int of(int sample, int quick, int whole) {
         return switch (EXTENT) {
             case "sample" -> sample;
@@ -24,12 +24,12 @@ public final class TestDepth {
         };
     }
 
-    /** One in so many of them in a build, all of them in the proof. */
+    /** Returns one element in {@code oneIn} in a regular build, and all of them in a proof run. */
     public static <T> List<T> some(List<T> all, int oneIn) {
         return every(of(oneIn, 1, 1), all);
     }
 
-    /** The first, and from there one in so many. */
+    /** Returns every {@code step}-th element, starting with the first. */
     public static <T> List<T> every(int step, List<T> all) {
         List<T> chosen = new ArrayList<>();
         for (int i = 0; i < all.size(); i += step) {

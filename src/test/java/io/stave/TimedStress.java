@@ -15,8 +15,7 @@ public final class TimedStress {
     private TimedStress() {}
 
     /**
-     * Checks each scenario with so many invocations, a fiftieth of them at a time, until the time is over; says so if
-     * it has done fewer.
+     * Runs each scenario {@code invocations} times, in 50 slices, until time runs out; reports it if fewer were run.
      */
     public static void check(StressOptions options, int invocations, Class<?> test) {
         int some = Math.max(1, invocations / 50);

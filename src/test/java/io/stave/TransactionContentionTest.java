@@ -27,7 +27,7 @@ class TransactionContentionTest {
     private final AtomicLongArray acknowledged = new AtomicLongArray(Bank.THREADS);
     private final AtomicBoolean stop = new AtomicBoolean();
 
-    /** A slow fsync is what makes transactions overlap. */
+    /** A slow fsync makes transactions overlap. */
     private Stave openWithSlowSync() {
         GateDirectory slow = new GateDirectory(disk);
         slow.rule((act, name, position, length) -> LockSupport.parkNanos(act == FileOp.FORCE ? 200_000 : 0));

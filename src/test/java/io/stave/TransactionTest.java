@@ -61,7 +61,7 @@ class TransactionTest {
         }
     }
 
-    /** Reads two keys whose sum is always 10, and in the first attempt sees 11. */
+    /** Reads two keys whose sum is always 10, but sees 11 on the first attempt. */
     private long tornSum(Transaction tx) {
         long a = tx.getOrDefault(numbers, "a", 10L);
         inFirstAttempt(() -> numbers.asMap().putAll(Map.of("a", 9L, "b", 1L)));

@@ -56,7 +56,7 @@ class TypedMapTest {
                         : dynamicTest(test.toString(), ((TestCase) test)::runBare));
     }
 
-    /** Makes each map in a space of its own. */
+    /** Creates each map in its own key space. */
     private static final class Maps extends TestStringMapGenerator {
         @Override
         protected Map<String, String> create(Map.Entry<String, String>[] entries) {

@@ -46,7 +46,7 @@ class JCacheTest {
         return provider.getCacheManager(directory.resolve("store").toUri(), null, given);
     }
 
-    /** An application that embeds Stave, and has another provider, would have two and could choose none. */
+    /** Otherwise an application that embeds Stave and uses another provider would have two, and no default. */
     @Test
     void providerIsFoundOnlyByName() {
         assertFalse(ServiceLoader.load(CachingProvider.class).stream()

@@ -119,7 +119,7 @@ class SpringCacheTest {
         }
     }
 
-    /** Null is remembered, and equal arguments are one key. */
+    /** Null results are cached, and equal arguments share a key. */
     @Test
     void cachedMethodRunsOnceAcrossRestarts() {
         Application.STORE.set(store);
@@ -150,7 +150,7 @@ class SpringCacheTest {
         assertNull(cache.get("key"));
     }
 
-    /** Each entry has 105 bytes: a tag and four for the key, a tag and 99 for the value. */
+    /** Each entry takes 105 bytes: a tag and 4 for the key, a tag and 99 for the value. */
     @Test
     void leastRecentlyUsedEntryIsEvictedFirst() {
         CacheOptions options = CacheOptions.defaults().maxBytes(3 * 105);
@@ -169,7 +169,7 @@ class SpringCacheTest {
         assertNotNull(cache.get(1));
         assertEquals(new Statistics(2, 1, 6, 1), caches.statistics("cache"));
 
-        // The next start counts what it finds.
+        // After a restart, existing entries count towards the limit.
         Cache again = cache(options);
         again.put(6, value);
         assertEquals(3, store.space("cache/cache").size());
@@ -216,7 +216,7 @@ class SpringCacheTest {
                         .get());
     }
 
-    /** Two objects that are equal are written like one, and sets in one order. */
+    /** Serialization ignores object identity and the iteration order of sets. */
     @Test
     void equalKeysShareOneEntry() {
         Cache cache = cache(CacheOptions.defaults());
@@ -233,7 +233,7 @@ class SpringCacheTest {
         assertEquals("other", cache.putIfAbsent(equal, "third").get());
     }
 
-    /** Whoever can write the files could choose what is read. */
+    /** Otherwise anyone with write access to the files could choose what is deserialized. */
     @Test
     void onlyAllowedClassesAreReadAndWritten() {
         Price price = new Price("a", 1);
@@ -255,7 +255,6 @@ class SpringCacheTest {
         assertNull(own.get("key").get());
     }
 
-    /** A cache never touches what the application has stored under the same name. */
     @Test
     void clearDoesNotAffectKeySpaceOfSameName() {
         store.space("cache").put(new byte[] {1}, new byte[] {1});

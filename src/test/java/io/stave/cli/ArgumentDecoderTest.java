@@ -26,7 +26,7 @@ class ArgumentDecoderTest {
     @TempDir
     Path directory;
 
-    /** As cron, systemd and slim containers start it. */
+    /** Cron, systemd and slim containers start the CLI without a locale. */
     @Test
     @EnabledOnOs(OS.LINUX)
     void nonAsciiKeysStayDistinctWithoutLocale() throws Exception {
@@ -38,7 +38,7 @@ class ArgumentDecoderTest {
         assertEquals(2, put("gr\\303\\266\\303\\237e", "key"));
     }
 
-    /** The shell makes the bytes, whatever the locale of this JVM. */
+    /** The shell produces the bytes, independent of this JVM's locale. */
     private int put(String store, String key) throws IOException, InterruptedException {
         String script = "LC_ALL=C exec \"$0\" -cp \"$1\" io.stave.cli.Main put --create" + " \"$2/$(printf '" + store
                 + "')\" \"$(printf '" + key + "')\" value";
@@ -77,7 +77,7 @@ class ArgumentDecoderTest {
         }
     }
 
-    /** In the released version a key was what the locale says, and stores hold such keys. */
+    /** The released version decoded keys with the locale's charset, and existing stores hold such keys. */
     @Test
     void nonUtf8LocaleCharsetIsRespected() {
         ArgumentDecoder latin = arguments(StandardCharsets.ISO_8859_1);

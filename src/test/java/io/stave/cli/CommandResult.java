@@ -16,12 +16,12 @@ import java.util.List;
  */
 record CommandResult(int code, String out, String err) {
 
-    /** Runs a command as in a pipe: no colour. */
+    /** Runs a command as in a pipe, without colour. */
     static CommandResult of(Object... arguments) {
         return of(Style.PLAIN, arguments);
     }
 
-    /** Runs a command where results look so. */
+    /** Runs a command with the given output style. */
     static CommandResult of(Style style, Object... arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();

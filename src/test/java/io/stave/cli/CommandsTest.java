@@ -174,7 +174,7 @@ class CommandsTest {
         double promised = kibibytes(plan.out(), "free");
         CommandResult done = CommandResult.of("merge", store);
         assertEquals(0, done.code());
-        // Segments that are no more have no header either.
+        // The headers of deleted segments are freed too.
         assertTrue(kibibytes(done.out(), "freed") >= promised, plan.out() + done.out());
         assertTrue(CommandResult.of("merge", "--dry-run", store).out().contains("nothing to free"));
     }
@@ -183,7 +183,6 @@ class CommandsTest {
         return Double.parseDouble(text.replaceAll("(?s).*" + behind + " ([0-9.]+) KiB.*", "$1"));
     }
 
-    /** Every command that only reads leaves every byte and every name as it is. */
     @Test
     void readCommandsModifyNoFiles() throws IOException {
         Map<String, String> before = files(store);
@@ -403,7 +402,7 @@ class CommandsTest {
         assertEquals(1, CommandResult.of("watch", store).code());
     }
 
-    /** As a writer that was killed leaves them: they never change again. */
+    /** A killed writer leaves a STATS file that never changes again. */
     @Test
     void watchExitsIfOnlyStatsFileRemains() throws IOException {
         Files.writeString(store.resolve("STATS"), "stave-stats 1\nkeys 1\nend\n");
@@ -447,7 +446,7 @@ class CommandsTest {
         assertEquals(3, run.code(), run.err());
     }
 
-    /** STATS is a file like any other, whoever wrote it. */
+    /** STATS is untrusted input, like any other file. */
     @Test
     void statsFileContentIsEscapedForTerminal() throws IOException {
         Files.writeString(store.resolve("STATS"), "stave-stats 1\ntime \u001b[2J\nkeys 1\nend\n");

@@ -17,7 +17,7 @@ final class DamagedHints {
 
     private DamagedHints() {}
 
-    /** Returns what is done to the bytes, by name. */
+    /** Returns the corruptions by name. */
     static Map<String, UnaryOperator<byte[]>> all() {
         Map<String, UnaryOperator<byte[]>> damages = new LinkedHashMap<>();
         damages.put("empty", hint -> new byte[0]);
@@ -51,7 +51,7 @@ final class DamagedHints {
         return changed;
     }
 
-    /** Changes a field of the header, and its checksum with it. */
+    /** Changes a header field and updates the checksum. */
     private static byte[] header(byte[] hint, int at, int value) {
         byte[] changed = put(hint, at, value);
         CRC32C crc = new CRC32C();

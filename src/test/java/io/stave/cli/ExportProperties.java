@@ -66,7 +66,7 @@ class ExportProperties {
         }
     }
 
-    /** Bytes of one of the kinds that people store: anything, text, mostly zeros, text of rare characters. */
+    /** Returns bytes of a typical kind: random, text, mostly zeros, or text with rare characters. */
     private static byte[] bytes(Random random, int length) {
         byte[] bytes = new byte[length];
         switch (random.nextInt(4)) {

@@ -29,10 +29,10 @@ import java.util.List;
  */
 final class GoldenStore {
 
-    /** Where it lies in the repository. */
+    /** The store's path in the repository. */
     static final Path GOLDEN = Path.of("hints", "golden", "v3");
 
-    /** The same with hints as older releases write them. */
+    /** The same store with hints in the format of older releases. */
     static final Path WITH_HINTS_OF_VERSION_1 = Path.of("hints", "golden", "v1");
 
     /** 2030-01-01T00:00:00Z. */
@@ -60,7 +60,7 @@ final class GoldenStore {
         }
     }
 
-    /** Writes it into a directory that is there. */
+    /** Writes the store into an existing directory. */
     static void write(Path path) throws IOException {
         GoldenStore first = new GoldenStore(1, 1, 0, 0);
         first.put("apple", "red", 0, 0);
@@ -123,7 +123,7 @@ final class GoldenStore {
                 STORE, header.segmentId(), bytes.position(), digest.value(), firstSequence, sequence - 1);
     }
 
-    /** Copies the store that lies in the repository. */
+    /** Copies the checked-in store. */
     static Path copy(Path to) throws IOException {
         Files.createDirectories(to);
         try (var files = Files.newDirectoryStream(GOLDEN)) {

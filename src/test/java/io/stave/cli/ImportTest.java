@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that an import accepts the common file formats, and reports the line and reason for each entry it rejects. */
 class ImportTest {
 
-    /** The entries that every file of {@link #allFormatsYieldTheSameEntries} holds. */
+    /** The entries in every file of {@link #allFormatsYieldTheSameEntries}. */
     private static final List<String> ENTRIES = List.of(
             "{\"key\":\"Zoë\",\"value\":\"a, \\\"b\\\"; c\"}",
             "{\"key\":\"n\",\"value\":\"42\"}",
@@ -49,7 +49,7 @@ class ImportTest {
 
     private int files;
 
-    /** Imports a file into a store of its own, which {@link #entries} shows. */
+    /** Imports a file into a new store, which {@link #entries} then lists. */
     private CommandResult load(byte[] file, Object... options) throws IOException {
         Path from = Files.write(directory.resolve("file-" + ++files), file);
         List<Object> arguments = new ArrayList<>(List.of("import", "--create", store(), from));
@@ -131,7 +131,7 @@ class ImportTest {
 
     private record InputFormat(String name, byte[] bytes, Object... options) {}
 
-    /** Lines 1, 3, … of a file that is refused in part, with what is said of them. */
+    /** Asserts that a file was partly rejected, and checks the reason given for each rejected line. */
     private void assertRefused(CommandResult run, int put, String... reasons) {
         assertEquals(1, run.code(), run.err());
         assertEquals("", run.out());

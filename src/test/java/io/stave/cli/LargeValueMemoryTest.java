@@ -127,7 +127,7 @@ class LargeValueMemoryTest {
         return Files.readString(out);
     }
 
-    /** Runs a command in a process of its own, which must succeed. */
+    /** Runs a command in a separate process and asserts that it succeeds. */
     private void stave(Redirect in, Path out, Object... arguments) throws Exception {
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -139,7 +139,7 @@ class LargeValuesTest {
         }
     }
 
-    /** The record that gives a blob up may not be synced yet when the blob is deleted: that is no damage. */
+    /** A blob may be deleted before the record that supersedes it is synced. That is not corruption. */
     @Test
     void blobJustDeletedByWriterIsNotReportedMissing() throws Exception {
         try (Stave open = Stave.open(store, OPTIONS)) {
@@ -163,11 +163,11 @@ class LargeValuesTest {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(600);
         while (!condition.call()) {
             assertTrue(System.nanoTime() < deadline, otherwise);
-            TimeUnit.MILLISECONDS.sleep(2); // between two looks, for which there is no signal
+            TimeUnit.MILLISECONDS.sleep(2); // polls, as there is no signal to wait for
         }
     }
 
-    /** What has taken the place of a value is shown to readers a moment after its file is deleted. */
+    /** Readers see the new value only shortly after the old blob file is deleted. */
     @Test
     void getFindsValueThatJustReplacedABlob() throws Exception {
         try (Stave open = Stave.open(store, OPTIONS)) {

@@ -42,7 +42,7 @@ class MainTest {
         assertEquals("", err());
     }
 
-    /** A command is looked for by the name that it gives itself. */
+    /** Commands are looked up by their annotated name. */
     @Test
     void commandTableMatchesAnnotatedNames() {
         Main.COMMANDS.forEach((name, type) ->

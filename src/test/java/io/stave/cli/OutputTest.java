@@ -92,8 +92,8 @@ class OutputTest {
     }
 
     /**
-     * As in {@code stave scan store | head -1} of a script that stops at a failure: only an export is of no use in
-     * part.
+     * {@code stave scan store | head -1} must not abort a script that stops on errors. Only an export is useless when
+     * partial.
      */
     @Test
     void brokenPipeIsNotAnError() {
@@ -107,7 +107,7 @@ class OutputTest {
         assertTrue(head.writes <= 5, () -> "export went on: " + head.writes);
     }
 
-    /** A line that a narrow terminal wraps takes two, and each screen would begin lower than the one before. */
+    /** A wrapped line takes two rows, so each refresh would start lower than the previous one. */
     @Test
     void inPlaceWatchDoesNotWrapLines() throws IOException {
         Files.writeString(store.resolve("STATS"), "stave-stats 1\nkeys 1\nend\n");
@@ -132,7 +132,7 @@ class OutputTest {
         return err.toString(StandardCharsets.UTF_8);
     }
 
-    /** Takes some writes and no more. */
+    /** Accepts a fixed number of writes, then fails. */
     private static final class FailingOutput extends OutputStream {
         private final int taken;
         private final String reason;

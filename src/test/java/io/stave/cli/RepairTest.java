@@ -49,7 +49,7 @@ class RepairTest {
         return store;
     }
 
-    /** Damages the record of a key, wherever it lies, and returns the file. */
+    /** Corrupts a key's record and returns the segment that contains it. */
     private static Path damage(Path store, int i) throws IOException {
         byte[] wanted = value(i);
         try (var segments = Files.newDirectoryStream(store, "*.seg")) {
@@ -137,7 +137,7 @@ class RepairTest {
         }
     }
 
-    /** An older value, and a deleted one, stay away although the record that hid them is lost. */
+    /** Overwritten and deleted values stay hidden although the record that shadowed them is lost. */
     @Test
     void valueShadowedByLostRecordIsNotResurrected() throws IOException {
         Path store = directory.resolve("store");
@@ -162,9 +162,7 @@ class RepairTest {
         }
     }
 
-    /**
-     * Copies what a writer has that is still there, but for its lock, and its figures, which it replaces at any time.
-     */
+    /** Copies the files of an open store, except LOCK and STATS, which the writer may replace at any time. */
     private static void copy(Path store, Path into) throws IOException {
         try (var files = Files.newDirectoryStream(
                 store, file -> !file.getFileName().toString().matches("LOCK|STATS.*"))) {
@@ -174,7 +172,7 @@ class RepairTest {
         }
     }
 
-    /** The log of a writer that was killed: its segments hang together, so what verifies in all of them is kept. */
+    /** The segments of a killed writer's log are linked, so the valid records of all of them are kept. */
     @Test
     void corruptionInUnsealedLogIsRepaired() throws IOException {
         Path store = directory.resolve("store");
@@ -196,7 +194,7 @@ class RepairTest {
         }
     }
 
-    /** The writer puts zeros ahead of itself: they are no part of the last record, unless they are. */
+    /** The writer zero-fills ahead of the log, and those zeros must be told apart from a record's own. */
     @Test
     void lastRecordThatEndsInZerosIsKept() throws IOException {
         Path store = directory.resolve("store");
@@ -216,7 +214,7 @@ class RepairTest {
         }
     }
 
-    /** What this release cannot read is not damaged. */
+    /** A format that this release cannot read is not corruption. */
     @Test
     void segmentOfNewerFormatIsNotModified() throws IOException {
         Path store = filled();

@@ -22,7 +22,7 @@ class StandaloneFileTest {
     private static final Path SEGMENT = GoldenStore.GOLDEN.resolve("0000000000000002.seg");
     private static final List<String> COMMANDS = List.of("show", "dump", "verify");
 
-    /** What is wrong with them is against their segment, which nobody has here. */
+    /** These hints only mismatch their segment, which is not available here. */
     private static final Set<String> DETECTABLE_ONLY_IN_STORE =
             Set.of("segment-of-another-length", "segment-with-another-digest");
 

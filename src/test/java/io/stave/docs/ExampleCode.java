@@ -24,7 +24,7 @@ final class ExampleCode {
 
     private ExampleCode() {}
 
-    /** Runs the main method of a class that is compiled without a warning; returns what it prints. */
+    /** Compiles a class, allowing no warnings, runs its main method and returns the output. */
     static String run(Path directory, String className, String source, Path argument) throws Exception {
         Path classes = compile(directory, className, source);
         PrintStream out = System.out;

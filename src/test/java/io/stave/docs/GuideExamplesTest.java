@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compiles and runs every example in the guide, each as one method of a generated class. */
 class GuideExamplesTest {
 
-    /** What the examples name and do not declare, with chunks so short that the large values are small. */
+    /** Declares what the examples use without declaring. Chunks are short, so that blobs can be small. */
     private static final String FRAME = """
             import io.micrometer.core.instrument.*;
             import io.micrometer.core.instrument.simple.*;

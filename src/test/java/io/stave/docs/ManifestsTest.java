@@ -67,7 +67,7 @@ class ManifestsTest {
         assertEquals("stave", inPod("cluster", rule + "/labelSelector/matchLabels/app"));
     }
 
-    /** A value in the pod specification of a manifest's StatefulSet, which is its last document. */
+    /** Returns a value from the pod spec of a manifest's StatefulSet, which is its last document. */
     private static Object inPod(String name, String path) {
         Object value = null;
         for (Object document : new Yaml().loadAll(text(name))) {

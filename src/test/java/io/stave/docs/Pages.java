@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 /** Gives the documentation tests access to the repository's Markdown pages and Java sources. */
 final class Pages {
 
-    /** Built, or not ours. */
+    /** Directories of build output and tools. */
     private static final Set<String> SKIPPED = Set.of("target", ".git", ".idea");
 
     private static final Pattern FENCE = Pattern.compile("^```(.*)$");
@@ -28,20 +28,19 @@ final class Pages {
 
     private Pages() {}
 
-    /** A fenced block: the word behind the fence, and its lines. */
+    /** A fenced code block: its language and its lines. */
     record Block(String language, List<String> lines) {}
 
     /** A page: its prose, without fenced blocks, and the blocks. */
     record Page(Path path, String prose, List<Block> blocks) {
 
-        /** The blocks in this language. */
         List<Block> blocks(String language) {
             return blocks.stream()
                     .filter(block -> block.language().equals(language))
                     .toList();
         }
 
-        /** What stands between backticks in the prose. */
+        /** Returns the inline code spans of the prose. */
         List<String> inlineCode() {
             List<String> found = new ArrayList<>();
             Matcher code = INLINE_CODE.matcher(prose);
@@ -57,7 +56,7 @@ final class Pages {
         }
     }
 
-    /** The directory that holds the pom: Maven runs tests there. */
+    /** Returns the directory of the pom, where Maven runs tests. */
     static Path root() {
         Path root = Path.of("").toAbsolutePath();
         assertTrue(Files.exists(root.resolve("pom.xml")), "the tests run in the repository: " + root);
@@ -78,7 +77,7 @@ final class Pages {
         return files(root().resolve("src"), ".java");
     }
 
-    /** Does not enter what is skipped: files come and go there while other tests run. */
+    /** Does not descend into skipped directories, whose files change while other tests run. */
     private static List<Path> files(Path top, String suffix) {
         List<Path> found = new ArrayList<>();
         try {

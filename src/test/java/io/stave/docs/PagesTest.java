@@ -32,9 +32,7 @@ class PagesTest {
     private static final Pattern LINK = Pattern.compile("\\[[^\\]]*\\]\\(([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.*)$");
 
-    /**
-     * A type as the Java style names it, perhaps with members: {@code Stave.open(path)}, {@code RecoveryReport#cuts}.
-     */
+    /** A Java type name, optionally with members: {@code Stave.open(path)}, {@code RecoveryReport#cuts}. */
     private static final Pattern TYPE =
             Pattern.compile("@?([A-Z][A-Za-z0-9]*[a-z][A-Za-z0-9]*)((?:[.#][A-Za-z_][A-Za-z0-9_]*)*)(?:[(<].*)?");
 
@@ -43,7 +41,7 @@ class PagesTest {
 
     private static final Pattern FILE = Pattern.compile("[A-Za-z]+\\.(java|md|jar|xml)");
 
-    /** Where the types that the pages name come from, if they are not ours. */
+    /** The packages of third-party types that the pages mention. */
     private static final List<String> FOREIGN_PACKAGES = List.of(
             "java.lang",
             "java.io",
@@ -60,7 +58,7 @@ class PagesTest {
     private static final Set<String> FOREIGN =
             Set.of("Cacheable", "ETag", "Bearer", "Allow", "Host", "Origin", "Watch", "Arena", "MemorySegment");
 
-    /** In the name of a file, or as a dependency. */
+    /** A version in a file name or a dependency declaration. */
     private static final Pattern VERSION = Pattern.compile(
             "(?:stave[-_:]|<artifactId>stave</artifactId>\\s*<version>)(\\d+\\.\\d+\\.\\d+(?:[-~][A-Z]+)?)");
 
@@ -98,7 +96,7 @@ class PagesTest {
         return hash < 0 || anchors(path).contains(target.substring(hash + 1));
     }
 
-    /** The anchors of a page's headings, as GitHub makes them. */
+    /** Returns the anchors that GitHub generates for a page's headings. */
     private static Set<String> anchors(Path page) {
         Set<String> anchors = new TreeSet<>();
         Matcher heading = HEADING.matcher(Pages.text(page));

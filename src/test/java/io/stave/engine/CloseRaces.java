@@ -41,7 +41,7 @@ final class CloseRaces {
         this.random = new Random(seed);
     }
 
-    /** Arguments: a directory, the number of rounds, a seed. Ends with 0 if all went well. */
+    /** Arguments: directory, number of rounds, seed. Exits with 0 on success. */
     public static void main(String[] args) {
         CloseRaces races = new CloseRaces(Path.of(args[0]), Long.parseLong(args[2]));
         int rounds = Integer.parseInt(args[1]);
@@ -101,7 +101,7 @@ final class CloseRaces {
         return name.getBytes(UTF_8);
     }
 
-    /** A value that names its key, so that nobody's can pass for another's. */
+    /** Returns a value that embeds its key, so that it cannot be mistaken for another key's. */
     private static byte[] value(String key, int number) {
         byte[] name = key(key);
         return ByteBuffer.allocate(4 + name.length + number % 300)

@@ -108,7 +108,6 @@ class CloseTest {
         store.close();
     }
 
-    /** It is the last thing that a close should fail for. */
     @Test
     void outOfMemoryWhileDeletingStatsLeaksNothing() throws IOException {
         store.put(KEY, VALUE);
@@ -165,10 +164,7 @@ class CloseTest {
         assertEquals(0, directory.mappings());
     }
 
-    /**
-     * A small keydir lies on the heap, so it takes many keys; some of its tables grow, and are retired, again and
-     * again.
-     */
+    /** A small keydir lives on the heap, so this needs many keys. Some tables are repeatedly grown and retired. */
     @Test
     void tablesOfALargeKeydirAreFreed() throws IOException {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).durability(Durability.OS));
@@ -189,7 +185,7 @@ class CloseTest {
         assertTrue(directory.count(FileOp.FORCE, GateDirectory::segment) >= 2);
     }
 
-    /** Sealing stops at the first segment that cannot be sealed, and forces none behind it. */
+    /** Sealing stops at the first segment that cannot be sealed, and syncs none after it. */
     @Test
     void segmentThatCannotBeSealedIsStillSynced() throws Exception {
         reopen(Options.defaults()
@@ -199,7 +195,7 @@ class CloseTest {
         store.put(KEY, new byte[4000]);
         GateDirectory.Gate gate = directory.hold(FileOp.FORCE, "0000000000000001.seg"::equals);
         store.put(KEY, VALUE);
-        gate.awaitArrivals(1); // the one who seals it
+        gate.awaitArrivals(1); // the sealer
         int before = directory.count(FileOp.FORCE, "0000000000000002.seg"::equals);
         directory.fail(FileOp.CREATE, "MANIFEST.tmp"::equals, new IOException("Input/output error"));
         directory.open(gate);
@@ -210,7 +206,7 @@ class CloseTest {
         assertArrayEquals(VALUE, store.get(KEY));
     }
 
-    /** Else another process would recover what this one still writes. */
+    /** Otherwise another process could recover files that this one is still writing. */
     @Test
     void lockIsHeldUntilTheLastFileChange() {
         store.put(KEY, VALUE, WriteOptions.defaults().durability(Durability.OS));
@@ -234,7 +230,7 @@ class CloseTest {
         assertTrue(asked.get() > 5, asked + " changes");
     }
 
-    /** What goes wrong is told, and the store is closed nevertheless: it can be opened again. */
+    /** The failure is reported, but the store still closes and can be reopened. */
     @Test
     void lockAndMemoryAreReleasedAfterAnyFailure() throws IOException {
         for (FileOp act : List.of(FileOp.FORCE, FileOp.CLOSE, FileOp.FORCE_NAMES, FileOp.CREATE, FileOp.RENAME)) {
@@ -317,7 +313,7 @@ class CloseTest {
     @Test
     void closeMayBeCalledFromACallback() throws Exception {
         store.put(KEY, VALUE);
-        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment); // or else it might run here
+        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment); // or the callback might run on this thread
         CompletableFuture<Boolean> closed = store.putAsync(KEY, VALUE).thenApply(version -> {
             store.close();
             return refused(() -> store.get(KEY));
@@ -329,14 +325,14 @@ class CloseTest {
         assertArrayEquals(VALUE, store.get(KEY));
     }
 
-    /** The one who closes waits for the callback, so the callback must not wait for the one who closes. */
+    /** The closing thread waits for the callback, so the callback must not wait for that thread. */
     @Test
     void concurrentCloseInAndOutsideCallbackDoesNotDeadlock() throws Exception {
         for (int round = 0; round < 10; round++) {
             CompletableFuture<Void> inCallback = new CompletableFuture<>();
             CompletableFuture<Void> go = new CompletableFuture<>();
             store.put(KEY, VALUE);
-            GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment); // or else it might run here
+            GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment); // or the callback might run on this thread
             CompletableFuture<Void> closed = store.putAsync(KEY, VALUE).thenAccept(version -> {
                 inCallback.complete(null);
                 go.join();
@@ -371,7 +367,7 @@ class CloseTest {
         open(Options.defaults().mergePolicy(MergePolicy.manual()));
     }
 
-    /** A writer that the completion of futures holds up is let go, as is a refused one. */
+    /** Close releases a writer that is blocked on the completion of futures, and rejects its write. */
     @Test
     void asyncWritersBlockedOnFullQueueAreRejected() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));

@@ -24,7 +24,7 @@ class CloseWithoutMemoryTest {
         GateDirectory gate = new GateDirectory(disk);
         Stave store = Engine.open(gate, Options.defaults().segmentLength(4096), true);
         store.put(new byte[] {1}, new byte[] {2});
-        int[] manifests = {0}; // the first one seals the segment, the second one ends the close
+        int[] manifests = {0}; // the first seals the segment, the second completes the close
         gate.rule((act, name, position, length) -> {
             if (act == FileOp.CREATE && name.equals("MANIFEST.tmp") && ++manifests[0] == 2) {
                 throw new OutOfMemoryError("simulated");

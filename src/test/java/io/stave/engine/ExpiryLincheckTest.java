@@ -43,7 +43,7 @@ public class ExpiryLincheckTest {
 
     private final long begin = CLOCK.millis();
 
-    /** The keys as they are after deleting all. */
+    /** Starts with all keys deleted. */
     public ExpiryLincheckTest() {
         for (int key = 0; key <= 1; key++) {
             store().delete(key(key), OS);
@@ -83,7 +83,7 @@ public class ExpiryLincheckTest {
     }
 
     /**
-     * An instant that counts from the beginning of this invocation, so that it means the same whenever the call takes
+     * Returns an instant relative to the start of this invocation, so that it does not depend on when the call takes
      * effect.
      */
     private Instant instant(int tick) {
@@ -137,7 +137,7 @@ public class ExpiryLincheckTest {
         return store().deleteAsync(key(key), OS).get(10, TimeUnit.MINUTES) > 0;
     }
 
-    /** What the operations mean. */
+    /** The sequential specification. */
     public static class Model {
         private final Map<Integer, int[]> values = new HashMap<>();
         private int now;

@@ -64,7 +64,6 @@ class ExpiryTest {
         store = Engine.open(directory, options, true);
     }
 
-    /** Asks in every way there is. */
     @Test
     void compareAndSetKeepsExpiryOnlyIfPassedAgain() {
         store.put(KEY, VALUE, SECOND);
@@ -248,7 +247,7 @@ class ExpiryTest {
         assertEquals(0, store.deleteAsync(OTHER).join());
     }
 
-    /** A clock that was ahead is mended: what was deleted meanwhile must not return. */
+    /** When a fast clock is corrected, values deleted in the meantime must not reappear. */
     @Test
     void deletedExpiredValueStaysGoneIfClockGoesBack() {
         store.put(KEY, VALUE, SECOND);
@@ -275,7 +274,7 @@ class ExpiryTest {
         assertFalse(shows(store, KEY));
     }
 
-    /** Nothing says whether a record has expired that does not verify; a delete gets rid of it. */
+    /** The expiry of a corrupt record is unknown, but the key can still be deleted. */
     @Test
     void corruptExpiringRecordIsReportedAndDeletable() throws IOException {
         long version = store.put(KEY, VALUE, SECOND);
@@ -330,7 +329,7 @@ class ExpiryTest {
                 .applied());
     }
 
-    /** Two values that expire together are never one there and one not, however fast the clock goes. */
+    /** Two values that expire together are both present or both absent, however fast the clock runs. */
     @Test
     void batchUsesOneTimeForConditionsAndOneForExpiry() {
         store.close();
@@ -351,7 +350,7 @@ class ExpiryTest {
         }
     }
 
-    /** A clock that goes on by a millisecond each time it is asked. */
+    /** Returns a clock that advances by a millisecond on every read. */
     private InstantSource hasty() {
         return () -> {
             clock.advance(1);
@@ -404,7 +403,7 @@ class ExpiryTest {
         assertFalse(shows(store, KEY));
     }
 
-    /** It rewrites what it has read only if nobody wrote in between. */
+    /** The value is rewritten only if no other write intervened. */
     @Test
     void setExpiryLosesNoConcurrentWrite() throws Exception {
         store.close();
@@ -430,8 +429,8 @@ class ExpiryTest {
     // ---- the clock and other threads
 
     /**
-     * Between finding a record and asking the clock a reader may be held up until after the record was replaced, and
-     * would have expired.
+     * A reader may stall between finding a record and reading the clock, until that record has been replaced and its
+     * expiry has passed.
      */
     @Test
     void valueRenewedBeforeExpiryIsNeverAMiss() {
@@ -475,7 +474,7 @@ class ExpiryTest {
         }
     }
 
-    /** The place where a reader found something expired means nothing to its next read, in whatever store. */
+    /** The location of an expired record must not affect the thread's next read, in any store. */
     @Test
     void expiryCheckKeepsNoStateBetweenReads() {
         TestClock otherClock = new TestClock(START);

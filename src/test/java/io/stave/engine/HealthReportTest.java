@@ -116,8 +116,8 @@ class HealthReportTest {
     }
 
     /**
-     * The process has no file handles left, or no memory for a mapping: nothing stops, but a probe must not send writes
-     * here.
+     * Running out of file descriptors or mappable memory does not stop the store, but a readiness probe must steer
+     * writes away.
      */
     @Test
     void transientWriteFailureMakesStoreUnreadyUntilSuccess() {
@@ -164,7 +164,7 @@ class HealthReportTest {
         }
     }
 
-    /** Deletes until they are refused too. */
+    /** Deletes keys until deletes are rejected too. */
     private DiskRoom exhausted(Stave store) {
         for (int i = 0; room(store).level() != DiskRoom.Level.EXHAUSTED; i++) {
             assertTrue(i < 1000, () -> room(store).toString());

@@ -36,13 +36,13 @@ abstract class HistoricBugs {
         powerCut();
     }
 
-    /** Only what was forced is left. */
+    /** Crashes, keeping only synced data, and reopens. */
     void powerCut() {
         directory = directory.crash(CrashState.syncedOnly());
         store = Engine.open(directory, OPTIONS, true);
     }
 
-    /** Fills what is left of the active segment with a record of its own, so that the next write goes to a new one. */
+    /** Fills the rest of the active segment with one record, so that the next write rolls. */
     void fill(String key) {
         store.put(key(key), new byte[4000]);
     }

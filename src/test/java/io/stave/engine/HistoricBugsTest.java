@@ -74,7 +74,7 @@ class HistoricBugsTest extends HistoricBugs {
         store.close();
     }
 
-    /** Bug 6, HaloDB: a value of length zero made repair cut 21 synced records to 10. */
+    /** Bug 6, HaloDB: a zero-length value made repair truncate 21 synced records to 10. */
     @Test
     void bug06EmptyValueDoesNotEndTheLog() {
         for (int i = 0; i < 21; i++) {
@@ -88,8 +88,8 @@ class HistoricBugsTest extends HistoricBugs {
     }
 
     /**
-     * Bug 9, HaloDB and rosedb: a failed append moved the position but not the offset, and misaddressed all that
-     * followed.
+     * Bug 9, HaloDB and rosedb: a failed append advanced the file position but not the offset, so all later offsets
+     * were wrong.
      */
     @Test
     void bug09FailedAppendDoesNotShiftLaterOffsets() {
@@ -148,7 +148,7 @@ class HistoricBugsTest extends HistoricBugs {
         store.close();
         directory = directory.afterCrash(CrashState.everything());
         store = Engine.open(directory, OPTIONS.durability(Durability.OS), true);
-        store.put(key("first"), new byte[1]); // creates the segment, which forces it
+        store.put(key("first"), new byte[1]); // creates the segment, which fsyncs it
         assertFalse(forced(() -> store.put(key("b"), new byte[1])));
         assertTrue(forced(() -> store.put(key("b"), new byte[1], sync)));
         assertFalse(forced(() -> store.putAsync(key("b"), new byte[1]).join()));
@@ -191,7 +191,7 @@ class HistoricBugsTest extends HistoricBugs {
         assertNull(store.get(key("gone")));
     }
 
-    /** Bug 14: three of them gave up ordering by the wall clock. */
+    /** Bug 14: three stores abandoned ordering by wall-clock time. */
     @Test
     void bug14VersionsAreSequenceNumbersNotTimestamps() {
         List<Long> versions = new ArrayList<>();
@@ -221,7 +221,7 @@ class HistoricBugsTest extends HistoricBugs {
         }
     }
 
-    /** Bug 15, bitcask#163: a bad lock file blocked the start. */
+    /** Bug 15, bitcask#163: a bad lock file prevented startup. */
     @Test
     void bug15GarbageInLockFilesDoesNotBlockOpen() {
         store.put(key("k"), new byte[1]);
@@ -234,7 +234,7 @@ class HistoricBugsTest extends HistoricBugs {
         }
     }
 
-    /** Bug 16, bitcask: a value that begins like the mark of a tombstone read as deleted. */
+    /** Bug 16, bitcask: a value that began with the tombstone marker read as deleted. */
     @Test
     void bug16ValueIsNeverMistakenForMetadata() throws IOException {
         store.put(key("k"), new byte[] {1});

@@ -45,7 +45,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
         assertNull(store.get(key("k")));
     }
 
-    /** Bug 2, bitcask f472b88: a tombstone judged out of date, for a newer put had followed, was skipped. */
+    /** Bug 2, bitcask f472b88: a tombstone was skipped as obsolete because a newer put had followed it. */
     @Test
     void bug02SupersededTombstoneStillShadows() {
         store.put(key("k"), new byte[50]); // segment 1
@@ -64,7 +64,9 @@ class HistoricMergeBugsTest extends HistoricBugs {
         assertNull(store.get(key("k")));
     }
 
-    /** Bug 3, bitcask#148: a merge wrote to a higher file id than a racing put, and the order of ids was believed. */
+    /**
+     * Bug 3, bitcask#148: a merge wrote to a higher file id than a racing put, and file ids were trusted for ordering.
+     */
     @Test
     void bug03OlderRecordCopiedToLaterSegmentDoesNotWin() {
         store.close();
@@ -84,7 +86,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
             if (act == GateDirectory.FileOp.CREATE
                     && name.equals("0000000000000004.hint.tmp")
                     && Thread.currentThread() == merger) {
-                // The copy is in segment 4, and nothing points at it yet.
+                // The copy is in segment 4, and the keydir does not point to it yet.
                 store.put(key("k"), new byte[] {2});
             }
         });
@@ -97,7 +99,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
         assertArrayEquals(new byte[] {2}, store.get(key("k")));
     }
 
-    /** The segments with so many live bytes. */
+    /** Returns the ids of the segments with exactly this many live bytes. */
     private List<Long> idsWith(long live) {
         return liveBytes().entrySet().stream()
                 .filter(e -> e.getValue() == live)
@@ -105,7 +107,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
                 .toList();
     }
 
-    /** Bug 5, HaloDB: the old file was unlinked while the file with the newer record had never been forced. */
+    /** Bug 5, HaloDB: the old file was unlinked before the file with the newer record was fsynced. */
     @Test
     void bug05OldRecordIsDroppedOnlyAfterNewOneIsSynced() {
         store.put(key("k"), new byte[] {1});
@@ -116,7 +118,10 @@ class HistoricMergeBugsTest extends HistoricBugs {
         assertArrayEquals(new byte[] {2}, store.get(key("k")));
     }
 
-    /** Bug 7, rosedb: remove, then rename, file by file; a crash between deleted the merged file at the next open. */
+    /**
+     * Bug 7, rosedb: files were removed and then renamed one by one; after a crash in between, the next open deleted
+     * the merged file.
+     */
     @Test
     void bug07CrashBetweenRenamesAndDeletesLosesNothing() {
         for (int i = 0; i < 16; i++) {
@@ -145,7 +150,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
         assertTrue(tried > 50, "tried " + tried);
     }
 
-    /** Bug 8, pogreb: compaction unlinked its source without forcing the copy. */
+    /** Bug 8, pogreb: compaction unlinked its input without fsyncing the copy. */
     @Test
     void bug08InputIsDeletedOnlyAfterOutputIsSynced() {
         store.put(key("live"), new byte[] {7}, UNSYNCED);
@@ -157,7 +162,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
         assertArrayEquals(new byte[] {8}, store.get(key("dead")));
     }
 
-    /** Bug 8, pogreb again: roll never forced the old segment. */
+    /** Bug 8, pogreb again: a roll never fsynced the old segment. */
     @Test
     void bug08SyncOfNewSegmentAlsoSyncsTheOldOne() {
         store.close();

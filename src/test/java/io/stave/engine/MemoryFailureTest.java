@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
  */
 class MemoryFailureTest {
 
-    /** Enough keys for tables off the heap. */
+    /** Enough keys for off-heap tables. */
     private static final int KEYS = 50_000;
 
     private static final Options OPTIONS =
@@ -81,8 +81,8 @@ class MemoryFailureTest {
     }
 
     /**
-     * An Error at each operation of an open in turn: of one with a keydir to restore, of one from hints, of one that
-     * scans.
+     * Throws an Error at each operation of an open in turn, for opens that restore a keydir, load hints or scan
+     * segments.
      */
     @Test
     void errorAtAnyPointOfOpenLeaksNothing() throws IOException {
@@ -109,7 +109,7 @@ class MemoryFailureTest {
         }
     }
 
-    /** Whether an open comes to so many operations; the last one fails. */
+    /** Fails the given operation of an open, and returns whether the open got that far. */
     private static boolean failsAt(int operation, SimulatedDirectory files) throws IOException {
         GateDirectory directory = new GateDirectory(files);
         AtomicInteger left = new AtomicInteger(operation);
@@ -158,7 +158,7 @@ class MemoryFailureTest {
         }
     }
 
-    /** They give memory back, so a store that has none must not stop for them. */
+    /** Deletes free memory, so they must not stop a store that has run out of it. */
     @Test
     void deletesNeedNoMemory() {
         SimulatedDirectory directory = directory();
@@ -202,7 +202,7 @@ class MemoryFailureTest {
         store.sync();
         SimulatedDirectory crashed = directory.crash(CrashState.syncedOnly());
         assertThrows(StaveException.class, store::close);
-        // The keydir itself takes its share first: one allocation after the other fails until it is one for the hint.
+        // The keydir allocates first, so fail successive allocations until one for the hint is hit.
         int opened = 0;
         for (int n = 60; n < 3000; n += n / 2) {
             SimulatedDirectory after = crashed.afterCrash(CrashState.everything());

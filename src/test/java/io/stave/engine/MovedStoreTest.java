@@ -64,17 +64,17 @@ class MovedStoreTest {
         Stave store = Stave.open(root);
         store.put(KEY, KEY);
         Files.delete(root.resolve("LOCK"));
-        Files.createFile(root.resolve("LOCK")); // as another process makes it
+        Files.createFile(root.resolve("LOCK")); // as another process would
         Map<String, Object> before = files();
         StoreFailedException stopped = assertThrows(StoreFailedException.class, store::close);
         assertTrue(stopped.getCause() instanceof LockLostException, stopped::toString);
         assertEquals(before, files());
-        // This process goes on, but has not got the store any more: it must keep no other one out.
+        // This process keeps running but no longer owns the store, so it must not lock others out.
         assertFalse(Files.readString(root.resolve("OWNER")).contains("pid="));
         assertArrayEquals(KEY, valueIn(root));
     }
 
-    /** As a move to another file system does. Whatever is written then is lost, so nothing more may be acknowledged. */
+    /** A move to another file system does this. Later writes would be lost, so none may be acknowledged. */
     @Test
     void writerStopsIfItsDirectoryIsDeleted() throws IOException {
         Path path = root.resolve("data");
@@ -87,7 +87,7 @@ class MovedStoreTest {
         assertTrue(stopped.getCause() instanceof LockLostException, stopped::toString);
     }
 
-    /** The store may be replacing its STATS. */
+    /** The store may be replacing its STATS file concurrently. */
     private static void deleteWhatIsThere(Path path) throws IOException {
         try (Stream<Path> all = Files.list(path)) {
             for (Path file : all.toList()) {

@@ -20,12 +20,12 @@ public final class StoreInternals {
         return ((Engine) store).components;
     }
 
-    /** What merges in the background, for a store that runs inline. */
+    /** Returns the background merge of an inline store. */
     public static BackgroundMerge backgroundMerge(Stave store) {
         return components(store).backgroundMerge;
     }
 
-    /** What forces when no writer does, for a store that runs inline, where no time passes. */
+    /** Returns the periodic sync of an inline store, which has no timer to trigger it. */
     public static PeriodicSync periodicSync(Stave store) {
         return components(store).periodicSync;
     }
@@ -43,12 +43,12 @@ public final class StoreInternals {
         return components(store).load;
     }
 
-    /** What a cursor over the changes needs, for one that looks for few at a time. */
+    /** Returns the dependencies of a change cursor, for building one with a small search window. */
     public static StoreChanges.Store changes(Stave store) {
         return components(store).changes;
     }
 
-    /** The same, with something done each time after it was read how far the store has come. */
+    /** As above, but runs an action after each read of the store's published version. */
     public static StoreChanges.Store changes(Stave store, Runnable behindVersion) {
         StoreComponents parts = components(store);
         LongSupplier published = () -> {

@@ -43,7 +43,7 @@ public class StoreLincheckTest {
 
     private static @Nullable Stave store;
 
-    /** The keys as they are after deleting all. */
+    /** Starts with all keys deleted. */
     public StoreLincheckTest() {
         for (int key = 0; key <= 2; key++) {
             store().delete(key(key), OS);
@@ -122,8 +122,8 @@ public class StoreLincheckTest {
     }
 
     /**
-     * By value, for versions differ from run to run: reads the version of the expected value, and tries again if it is
-     * outdated.
+     * Compares by value, since versions differ between runs: reads the version of the expected value, and retries if it
+     * is stale.
      */
     @Operation
     public boolean compareAndSet(
@@ -152,7 +152,7 @@ public class StoreLincheckTest {
         }
     }
 
-    /** A batch without conditions; one of the values makes it a group of its own. */
+    /** An unconditional batch. One of the values is large enough to give it its own write group. */
     @Operation
     public void putTwoDeleteThird(@Param(name = "key") int deleted, @Param(name = "value") int value) throws Exception {
         Batch batch = new Batch().delete(key(deleted));
@@ -188,7 +188,7 @@ public class StoreLincheckTest {
         }
     }
 
-    /** Reads two keys at one moment: at which both have the version that was read. */
+    /** Reads two keys atomically, by verifying that both still have the version that was read. */
     @Operation
     public boolean equal(@Param(name = "key") int one, @Param(name = "key") int other) {
         while (true) {
@@ -205,7 +205,7 @@ public class StoreLincheckTest {
         return entry == null ? Stave.NO_VERSION : entry.version();
     }
 
-    /** What the operations mean. */
+    /** The sequential specification. */
     public static class Model {
         private final Map<Integer, Integer> values = new HashMap<>();
 

@@ -44,7 +44,7 @@ class StoreListenerTest {
     private final List<Object> heard = Collections.synchronizedList(new ArrayList<>());
     private final List<String> threads = Collections.synchronizedList(new ArrayList<>());
 
-    /** Writes down what it hears, then does something else. */
+    /** Records each event, then passes it to a hook. */
     private class Recorder implements StoreListener {
         void then(Object notice) {}
 
@@ -90,7 +90,7 @@ class StoreListenerTest {
         }
     }
 
-    /** A directory is closed with its store: this is the same disk for the next one. */
+    /** Closing a store closes its directory, so the next store needs a copy of the disk. */
     private void plugInAgain() {
         disk = disk.crash(CrashState.everything());
     }

@@ -14,7 +14,7 @@ final class StressWithMerges {
 
     private StressWithMerges() {}
 
-    /** Checks the answers against a model, and that there was something to merge. */
+    /** Checks the results against a model, and that merges had work to do. */
     static void check(Supplier<Stave> store, Class<?> model, Class<?> test) throws Exception {
         AtomicBoolean stop = new AtomicBoolean();
         Background<Integer> merger = Background.run(() -> {

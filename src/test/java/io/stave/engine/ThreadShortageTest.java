@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(QuietLog.class)
 class ThreadShortageTest {
 
-    /** While a thread has a value here it cannot create others. */
+    /** A thread that has a value here cannot create threads. */
     private static final ThreadLocal<Boolean> NO_THREADS = new InheritableThreadLocal<>() {
         @Override
         protected Boolean childValue(Boolean parent) {
@@ -62,7 +62,7 @@ class ThreadShortageTest {
                 .count();
     }
 
-    /** Files and mappings grow, segments are full, and an interval has to be kept. */
+    /** Covers growing files and mappings, full segments and a sync interval. */
     @Test
     void writesAreDurableWithoutBackgroundThreads() {
         NO_THREADS.set(true);
@@ -80,7 +80,7 @@ class ThreadShortageTest {
         assertEquals(0, directory.mappings());
     }
 
-    /** Otherwise readers in other processes would not see it before the segment is full. */
+    /** Otherwise readers in other processes would not see them until the segment is full. */
     @Test
     void pendingWritesAreSyncedOnceThreadsAreAvailable() {
         NO_THREADS.set(true);

@@ -65,7 +65,7 @@ class UpdateTest {
         store.close();
     }
 
-    /** Beside increments there are deletes and plain puts, which the updates have to take notice of. */
+    /** Deletes and plain puts run concurrently, and the increments must observe them. */
     @Test
     void concurrentIncrementsAddUp() throws Exception {
         int threads = 4;
@@ -81,7 +81,7 @@ class UpdateTest {
                         int key = random.nextInt(keys);
                         byte[] stored = {(byte) key};
                         if (random.nextInt(10) == 0) {
-                            // Takes what is there, and notes it as taken.
+                            // Remove the current value and subtract it from the model.
                             long[] taken = {0};
                             store.update(stored, value -> {
                                 taken[0] = value == null ? 0 : Codec.LONG.decode(value);
@@ -137,7 +137,7 @@ class UpdateTest {
         assertArrayEquals(LARGE, store.update(KEY, value -> LARGE));
     }
 
-    /** One has failed and tries again; another one comes and waits for it instead of getting in its way. */
+    /** While an update retries after a conflict, a new one waits for it instead of conflicting again. */
     @Test
     void retryingUpdateHasPriorityOverNewOnes() throws Exception {
         AtomicInteger calls = new AtomicInteger();
@@ -234,7 +234,7 @@ class UpdateTest {
         assertNull(store.getEntry(KEY).expiry(), "it was never to expire, and that is kept too");
     }
 
-    /** So a limit of requests a minute takes one call. */
+    /** This lets a per-minute rate limiter use a single call. */
     @Test
     void keepExpiryAppliesTimeToLiveOnlyToNewKeys() {
         WriteOptions window = MINUTE.keepExpiry(true);

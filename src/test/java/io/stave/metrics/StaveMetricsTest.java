@@ -54,7 +54,10 @@ class StaveMetricsTest {
         return new StaveMetrics(store, name, Tags.empty(), time::get);
     }
 
-    /** One sample a line: name and labels, value. A second passes, so that nothing is left of the scrape before. */
+    /**
+     * Returns the samples by name and labels. Advances the time by a second first, so that nothing is cached from the
+     * previous scrape.
+     */
     private Map<String, Double> scrape() {
         time.addAndGet(TimeUnit.SECONDS.toNanos(1));
         Map<String, Double> samples = new HashMap<>();
@@ -65,7 +68,7 @@ class StaveMetricsTest {
         return samples;
     }
 
-    /** The store, with the calls of stats counted. */
+    /** Wraps the store to count calls of {@code stats}. */
     private Stave counted(Stave store) {
         return (Stave) Proxy.newProxyInstance(
                 Stave.class.getClassLoader(), new Class<?>[] {Stave.class}, (proxy, method, arguments) -> {
@@ -225,7 +228,7 @@ class StaveMetricsTest {
     }
 
     /**
-     * An application opens its store again and binds it under the same name; the old meters are closed before, later or
+     * An application reopens its store and binds it under the same name. The old meters are closed before, after or
      * never.
      */
     @ParameterizedTest

@@ -9,13 +9,13 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * A small change to the source that violates an invariant.
+ * A small source change that violates an invariant.
  *
- * @param name the bug that the change introduces
- * @param upholds the invariants that the original lines uphold, as in DURABILITY.md
+ * @param name a description of the injected bug
+ * @param upholds the invariants that the original lines enforce, as in DURABILITY.md
  * @param edits one per file; more than one if the code has a second guard
  * @param tests simple names of the test classes, at least one of which must fail
- * @param often whether {@link MutationSampleTest} tries it
+ * @param often whether {@link MutationSampleTest} runs it
  */
 record Mutant(String name, String upholds, List<Edit> edits, List<String> tests, boolean often) {
 

@@ -17,21 +17,21 @@ import org.junit.platform.launcher.core.LauncherFactory;
 /** Runs the test classes named by its arguments in a separate process. The exit code says whether any test failed. */
 public final class MutantTestRunner {
 
-    /** Some test failed, and the first one to do so was printed. */
+    /** A test failed; the first failure was printed. */
     static final int EXIT_KILLED = 3;
 
     /** All tests passed. */
     static final int EXIT_SURVIVED = 4;
 
-    /** No test ran, or something else went wrong: that proves nothing. */
+    /** No test ran or something else went wrong, so the run is inconclusive. */
     static final int EXIT_ERROR = 5;
 
-    /** Before the name of the test that failed. */
+    /** Precedes the name of the failed test in the output. */
     static final String KILLED_BY = "CONVICTED BY ";
 
     private MutantTestRunner() {}
 
-    /** Ends at the first failure: a mutant may make what comes after it hang. */
+    /** Exits at the first failure, since a mutant may make later tests hang. */
     private static final class Listener implements TestExecutionListener {
         private int passed;
 
@@ -56,7 +56,7 @@ public final class MutantTestRunner {
         return String.valueOf(source);
     }
 
-    /** Arguments: the test classes. */
+    /** Runs the test classes given as arguments. */
     public static void main(String[] arguments) throws ClassNotFoundException {
         List<Class<?>> classes = new ArrayList<>();
         for (String name : arguments) {

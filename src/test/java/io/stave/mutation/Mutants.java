@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads the lists of mutants, one for each part of the code: one mutant after the other, separated by lines of dashes.
+ * Parses the mutant lists, one per part of the code. Mutants are separated by lines of dashes.
  *
  * <pre>
  *   a group is published before it was forced
@@ -24,11 +24,11 @@ import java.util.List;
  *   ----
  * </pre>
  *
- * Lines that start with {@code #} outside the code are comments. Those without {@code tried} are tried before a
- * release. Another {@code in}, {@code replace} and {@code with} change a second file.
+ * <p>Outside the code, lines that start with {@code #} are comments. Mutants without {@code tried} are run before a
+ * release. A further {@code in}, {@code replace} and {@code with} edit a second file.
  *
- * <p>The list of {@link SeededBugs} has the same form, with {@code breaks} and a promise. Only simulations are named
- * there as {@code convicted by}, for tests of whole clusters are to find them.
+ * <p>The list of {@link SeededBugs} has the same format, with {@code breaks} naming a guarantee. There,
+ * {@code convicted by} names only simulations, because the full cluster tests are expected to find these bugs.
  */
 final class Mutants {
 
@@ -44,12 +44,12 @@ final class Mutants {
         return mutants;
     }
 
-    /** Bugs for tests of whole clusters, see {@link SeededBugs}. */
+    /** The bugs for full cluster tests; see {@link SeededBugs}. */
     static List<Mutant> seeded() {
         return read("seeded.txt");
     }
 
-    /** Those that the simulations of a cluster have to notice, see {@link SimulationMutationCheck}. */
+    /** Mutants that the cluster simulations must detect, see {@link SimulationMutationCheck}. */
     static List<Mutant> simulated() {
         return read("simulated.txt");
     }
@@ -99,7 +99,7 @@ final class Mutants {
                 field(lines, IN), code(lines.subList(replace + 1, with)), code(lines.subList(with + 1, lines.size())));
     }
 
-    /** None where a promise is named instead. */
+    /** Returns no tests if the entry names a broken guarantee instead. */
     private static List<String> tests(List<String> entry) {
         return entry.stream().noneMatch(line -> line.startsWith("convicted by: "))
                         && entry.stream().anyMatch(line -> line.startsWith("breaks: "))

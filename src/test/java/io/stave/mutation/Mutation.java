@@ -19,7 +19,7 @@ final class Mutation {
 
     private Mutation() {}
 
-    /** Compiles the sources of one; throws if they do not compile, which is a mistake in the list. */
+    /** Compiles a mutant's sources. Throws if they do not compile, which is an error in the list. */
     static void compile(Mutant mutant, Path into) throws IOException {
         JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
         List<JavaFileObject> sources = new ArrayList<>();

@@ -51,17 +51,17 @@ class MutationCheck {
         }
     }
 
-    /** A mutant that makes its tests hang is convicted as well: nobody would let it pass. */
+    /** A mutant that makes its tests hang also counts as killed. */
     long patienceSeconds() {
         return 600;
     }
 
-    /** All that may be tried. */
+    /** Returns all candidate mutants. */
     List<Mutant> mutants() {
         return Mutants.all();
     }
 
-    /** Whether a mutant is tried. */
+    /** Whether a mutant is selected for this run. */
     boolean chooses(Mutant mutant) {
         return CHOSEN.matcher(mutant.name()).find();
     }
@@ -87,7 +87,7 @@ class MutationCheck {
         assertEquals(MutantTestRunner.EXIT_KILLED, verdict);
     }
 
-    /** Runs the tests, against the classes of a mutant if there are any. */
+    /** Runs the tests, against a mutant's classes if given. */
     private int judge(@Nullable Path classes, Iterable<String> tests) throws Exception {
         String classPath = System.getProperty("java.class.path");
         List<String> command = new ArrayList<>(List.of(
@@ -95,10 +95,10 @@ class MutationCheck {
                 "-Xmx1g",
                 "-XX:+UseSerialGC",
                 "-ea",
-                // A sample, as a build tries it, may miss some.
+                // The sample that a regular build runs may miss some mutants.
                 "-Dproof=quick",
                 "-Djqwik.tries.default=15",
-                // Some of the tests are about the keydir that needs them.
+                // Some tests use the Chronicle keydir, which needs these flags.
                 "--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED",
                 "--add-opens=java.base/java.lang=ALL-UNNAMED",
                 "--add-opens=java.base/java.lang.reflect=ALL-UNNAMED",

@@ -1,6 +1,6 @@
 package io.stave.mutation;
 
-/** Tries a few mutants whose tests are quick. Runs with {@code -Dlong}. */
+/** Runs a sample of mutants whose tests are quick. Enabled by {@code -Dlong}. */
 class MutationSampleTest extends MutationCheck {
 
     @Override

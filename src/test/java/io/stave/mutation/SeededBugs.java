@@ -13,12 +13,12 @@ public final class SeededBugs {
 
     private SeededBugs() {}
 
-    /** {@return the names of all} */
+    /** {@return the names of all seeded bugs} */
     public static List<String> names() {
         return Mutants.seeded().stream().map(Mutant::name).toList();
     }
 
-    /** {@return the names of those that take real nodes to be found} */
+    /** {@return the names of the bugs that only tests with real nodes can detect} */
     public static List<String> beyondSimulations() {
         return Mutants.seeded().stream()
                 .filter(bug -> bug.tests().isEmpty())
@@ -27,9 +27,9 @@ public final class SeededBugs {
     }
 
     /**
-     * Compiles the classes that have a bug, against the classes of this process.
+     * Compiles the classes with a seeded bug against this process's classes.
      *
-     * @param into a directory to be put before the other classes on the class path of each node
+     * @param into the output directory, to be put first on each node's class path
      * @throws IllegalArgumentException if there is no such bug
      */
     public static void compile(String name, Path into) {

@@ -1,9 +1,9 @@
 /**
- * Mutation testing: changes the lines that uphold the invariants, one at a time, and expects a test to fail.
+ * Mutation testing: changes the lines that enforce invariants, one at a time, and expects a test to fail.
  *
- * <p>{@code Mutants} reads the lists, {@code Mutation} compiles one mutant, {@code Jury} runs the tests against it in a
- * child process, and {@code MutationCheck} is the entry point. {@code SeededBugs} supplies bugs for the cluster tests.
- * With {@code -Dlong}, {@code MutantsTest} checks that the lists match the source.
+ * <p>{@code Mutants} parses the lists, {@code Mutation} compiles one mutant, {@code MutantTestRunner} runs the tests
+ * against it in a child process, and {@code MutationCheck} is the entry point. {@code SeededBugs} supplies bugs for the
+ * cluster tests. With {@code -Dlong}, {@code MutantsTest} checks that the lists match the source.
  */
 @NullMarked
 package io.stave.mutation;

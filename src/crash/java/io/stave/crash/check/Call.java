@@ -44,12 +44,12 @@ public record Call(
         }
     }
 
-    /** Whether it is known to have written. */
+    /** Whether the call is known to have written. */
     boolean wrote() {
         return kind.writes() && answered && version != Stave.NO_VERSION;
     }
 
-    /** All calls in the journals of one process, which had ended by {@code over}. */
+    /** Parses all calls from the journals of one process, which had exited by {@code over}. */
     public static List<Call> read(List<String[]> lines, long over) {
         Map<Long, Call> calls = new HashMap<>();
         for (String[] line : lines) {
@@ -76,7 +76,7 @@ public record Call(
                                     Long.parseLong(line[3]), Long.parseLong(line[4]), Long.parseLong(line[5])));
                 case "refused" -> calls.remove(Long.parseLong(line[2]));
                 default -> {
-                    // Of another thread, which keeps another kind of journal.
+                    // A line from another thread's journal, which has a different format.
                 }
             }
         }

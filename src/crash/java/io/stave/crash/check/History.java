@@ -23,16 +23,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class History {
 
-    /** The time of a crash that took nothing from the operating system: all answers count. */
+    /** The cut time for a crash in which the OS lost nothing, so that all acknowledgements count. */
     public static final long NO_CUT = Long.MAX_VALUE;
 
     private static final int REPORTED = 10;
     private static final long UNKNOWN = -1;
 
     /**
-     * A write; its version is 0 if it deleted what was absent, and unknown if nobody was told it.
+     * A write. Its version is 0 if it deleted an absent key, and unknown if it was not acknowledged.
      *
-     * @param batch names the batch it is part of; empty if none
+     * @param batch the name of its batch; empty if none
      */
     private record Write(boolean deletes, long count, int length, long version, String batch) {
         static final Write NONE = new Write(true, 0, 0, 0, "");
@@ -54,7 +54,7 @@ public final class History {
             return !batch.isEmpty();
         }
 
-        /** Whether this is what the store holds. */
+        /** Whether this write accounts for the stored entry. */
         boolean explains(int key, @Nullable Entry entry) {
             if (entry == null || deletes) {
                 return entry == null && deletes;
@@ -69,31 +69,31 @@ public final class History {
     private static final class Key {
         Write settled = Write.NONE;
 
-        /** What may have happened after it, in this order. */
+        /** Later writes that may have taken effect, in order. */
         final List<Write> open = new ArrayList<>();
 
-        /** Announced and not answered. */
+        /** The write that was announced but not acknowledged. */
         @Nullable
         Write underWay;
 
-        /** The newest version that a reader saw before the crash, and the newest that it saw vanish. */
+        /** The newest version that a reader saw before the crash, and the newest that it saw deleted. */
         long seen;
 
         long gone;
 
-        /** The last write that anybody was told of, be it that it proves nothing. */
+        /** The last acknowledged write, even if its acknowledgement proves nothing. */
         Write told = Write.NONE;
     }
 
     private final TreeMap<Integer, Key> keys = new TreeMap<>();
 
-    /** Of each batch that is judged now: whether it was found by some key that proves it, and by some key not. */
+    /** For each batch being checked, what its keys prove: applied (true) or not (false). */
     private final TreeMap<String, Set<Boolean>> batches = new TreeMap<>();
 
     private final LongHashSet versions = new LongHashSet(0);
     private final List<String> violations = new ArrayList<>();
 
-    /** The largest version anybody was told: now, and before the present epoch. */
+    /** The highest acknowledged version so far, and before the current epoch. */
     private long highest;
 
     private long floor;
@@ -109,10 +109,10 @@ public final class History {
     private long batchesFound;
 
     /**
-     * Takes in the journals of the next epoch.
+     * Reads the journals of the next epoch.
      *
-     * @param cut when the power was cut, on the monotonic clock. What was answered later proves nothing: the kernel
-     *     lets a force that it interrupts itself succeed, which a machine without power cannot
+     * @param cut the monotonic time of the power cut. Later acknowledgements prove nothing: the kernel reports success
+     *     for an fsync that its own shutdown interrupts, which a machine without power cannot do
      */
     public void absorb(Path journals, long cut) throws IOException {
         floor = highest;
@@ -140,7 +140,7 @@ public final class History {
         return Integer.parseInt(line[1]) / Values.KEY_STRIDE + ":" + line[2];
     }
 
-    /** A key proves that a batch was applied, or that it was not. */
+    /** Records a key's evidence that a batch was or was not applied. */
     private void prove(Write write, boolean applied) {
         if (write.inBatch()) {
             batches.computeIfAbsent(write.batch, name -> new HashSet<>()).add(applied);
@@ -195,7 +195,7 @@ public final class History {
         }
     }
 
-    /** Notes that a version was given: never before, and above all those of earlier epochs (I3). */
+    /** Records an assigned version, which must be new and above all versions of earlier epochs (I3). */
     void issued(long version, String to) {
         if (version <= floor) {
             violate("version " + version + " was assigned to " + to + " after a reopen, but " + floor
@@ -208,9 +208,10 @@ public final class History {
     }
 
     /**
-     * Compares the store with what it must hold.
+     * Compares the store with its expected contents.
      *
-     * @throws AssertionError if anything acknowledged or seen is not there, or something is there that nobody wrote
+     * @throws AssertionError if an acknowledged or observed write is missing, or the store holds data that was never
+     *     written
      */
     void judge(Stave store, String when) {
         long present = 0;
@@ -275,7 +276,7 @@ public final class History {
         key.gone = 0;
     }
 
-    /** The newest write that may have led to what the store holds. */
+    /** Returns the newest write that can account for the stored entry. */
     private @Nullable Write explain(int number, Key key, @Nullable Entry entry) {
         for (int i = key.open.size() - 1; i >= 0; i--) {
             if (explains(number, key, key.open.get(i), entry)) {
@@ -290,7 +291,10 @@ public final class History {
         return late && open.explains(number, entry);
     }
 
-    /** A key proves something about a batch if what it holds can only have been before it, or only since. */
+    /**
+     * A key is evidence about a batch if its value can only stem from before the batch, or only from the batch or
+     * later.
+     */
     private void proveBatches(int number, Key key, @Nullable Entry entry) {
         for (int i = 0; i < key.open.size(); i++) {
             if (key.open.get(i).inBatch()) {

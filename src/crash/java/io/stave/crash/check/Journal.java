@@ -92,7 +92,7 @@ public final class Journal implements Closeable {
 
     private void line(String line) {
         try {
-            out.write((line + '\n').getBytes(StandardCharsets.US_ASCII)); // one write(2): the stream has no buffer
+            out.write((line + '\n').getBytes(StandardCharsets.US_ASCII)); // a single write(2), since the stream is unbuffered
         } catch (IOException e) {
             throw new UncheckedIOException("the journal cannot be written, so this run proves nothing", e);
         }
@@ -103,7 +103,9 @@ public final class Journal implements Closeable {
         out.close();
     }
 
-    /** All whole lines of all journals in a directory; those of one thread in its order, split into words. */
+    /**
+     * Returns the complete lines of all journals in a directory, split into words. Each thread's lines stay in order.
+     */
     public static List<String[]> read(Path directory) throws IOException {
         List<String[]> lines = new ArrayList<>();
         try (Stream<Path> files = Files.list(directory)) {

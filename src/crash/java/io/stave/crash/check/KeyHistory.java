@@ -20,16 +20,16 @@ public final class KeyHistory {
 
     public enum Kind {
         READ,
-        /** Reads what one node has, which may be old: the start is as early as the node says that it may be. */
+        /** A possibly stale read from one node. Its start is backdated by the staleness that the node reports. */
         OLD_READ,
         WRITE,
         /** Writes if the key has the expected value. */
         REPLACE,
-        /** Writes if the key is there. */
+        /** Writes if the key exists. */
         CHANGE,
         /** Finds that the key does not have the expected value. */
         MISMATCH,
-        /** Adds 1; the answer is the sum. Keys with such operations have no writes. */
+        /** Adds 1 and returns the sum. Keys with such operations have no other writes. */
         ADD;
 
         boolean reads() {
@@ -41,26 +41,26 @@ public final class KeyHistory {
         }
     }
 
-    /** The value of a key that is not there, and the sum before the first addition. */
+    /** The value of an absent key, and the sum before the first addition. */
     public static final long ABSENT = 0;
 
-    /** The end of an operation without an answer. */
+    /** The end time of an operation without a response. */
     public static final long NEVER = Long.MAX_VALUE;
 
-    /** How a violation begins if it is about an acknowledged write that is gone, and if it is about an old answer. */
+    /** Prefixes of violations that report a lost acknowledged write or a stale read. */
     public static final String LOST = "LOST: ";
 
     public static final String STALE = "STALE: ";
 
     /**
-     * An operation.
+     * An operation on the key.
      *
-     * @param expected for {@link Kind#REPLACE} and {@link Kind#MISMATCH}
-     * @param value what was written, read or counted
-     * @param by who did it, for the reader
-     * @param last whether this is one of the reads after everything else
-     * @param doubted when the answer came that it may have taken effect or not; {@link #NEVER} if none such came. What
-     *     the next read shows then stays
+     * @param expected the expected value, for {@link Kind#REPLACE} and {@link Kind#MISMATCH}
+     * @param value the value written, read or counted
+     * @param by the client, for reports
+     * @param last whether this is a final read, made after all other operations
+     * @param doubted when the client was told that the outcome is unknown, or {@link #NEVER}. The next read then
+     *     settles the outcome
      */
     public record Operation(
             Kind kind, long expected, long value, long start, long end, String by, boolean last, long doubted) {
@@ -73,7 +73,7 @@ public final class KeyHistory {
             return end != NEVER;
         }
 
-        /** Whether it only takes effect while the key has a value. */
+        /** Whether the operation can take effect only while the key has this value. */
         boolean needs(long state) {
             return switch (kind) {
                 case READ, OLD_READ -> value == state;
@@ -83,7 +83,7 @@ public final class KeyHistory {
             };
         }
 
-        /** Whether it is an answer that a key with this value gives, and changes nothing. */
+        /** Whether the operation changes nothing and is consistent with this value. */
         boolean finds(long state) {
             return kind.reads() ? value == state : kind == Kind.MISMATCH && expected != state;
         }
@@ -92,18 +92,18 @@ public final class KeyHistory {
             return kind == Kind.ADD ? state + 1 : value;
         }
 
-        /** The same, whatever the key had before. */
+        /** Returns this operation without its condition. */
         Operation unconditional() {
             boolean depends = kind == Kind.REPLACE || kind == Kind.CHANGE;
             return depends ? new Operation(Kind.WRITE, 0, value, start, end, by, last, doubted) : this;
         }
 
-        /** The same, known to have taken effect by then. */
+        /** Returns this operation, known to have taken effect by the given time. */
         public Operation by(long time) {
             return new Operation(kind, expected, value, start, Math.max(start, time), by, last, doubted);
         }
 
-        /** The same, of which nobody can say since some time whether it has taken effect. */
+        /** Returns this operation with an outcome reported as unknown at the given time. */
         public Operation doubted(long since) {
             return new Operation(kind, expected, value, start, NEVER, by, last, since);
         }
@@ -118,7 +118,7 @@ public final class KeyHistory {
     private final String key;
     private final List<Operation> operations = new ArrayList<>();
 
-    /** The read behind which the history goes on. */
+    /** The read from which the history continues. */
     private @Nullable Operation known;
 
     public KeyHistory(String key) {
@@ -136,16 +136,16 @@ public final class KeyHistory {
         }
     }
 
-    /** Says what has become of an operation that was added when it began; null if it was refused. */
+    /** Records the outcome of an operation that was added when it began; null if it was rejected. */
     public synchronized void end(Operation begun, @Nullable Operation ended) {
-        // If it is forgotten already, its value was seen, and the end says nothing new.
+        // If it was already discarded, its value has been observed and the outcome adds nothing.
         boolean was = operations.remove(begun) || operations.remove(begun.unconditional());
         if (was && ended != null) {
             add(ended);
         }
     }
 
-    /** Forgets all that the last read after everything else makes needless: what comes next is judged from there on. */
+    /** Discards everything that the last final read makes redundant. Later operations are checked from that read on. */
     public synchronized void settle() {
         Operation last = operations.stream()
                 .filter(Operation::last)
@@ -170,8 +170,8 @@ public final class KeyHistory {
     }
 
     /**
-     * What an operation still says where it is known what the key had at some time of a read: writes may have come
-     * after that, but what they and other reads rested on may be forgotten. Null if it says nothing.
+     * Returns what remains of an operation once a read has established the key's value, or null if nothing does. Writes
+     * may still follow that read, but the values that they and other reads depended on may have been discarded.
      */
     private static @Nullable Operation since(Operation read, Operation operation) {
         boolean isOver =
@@ -187,7 +187,7 @@ public final class KeyHistory {
         return isOver ? null : operation.unconditional();
     }
 
-    /** What is wrong; empty if nothing is. */
+    /** Returns the violations, if any. */
     public synchronized List<String> violations() {
         List<Operation> seen = seen();
         seen.sort(Comparator.comparingLong(Operation::start));
@@ -196,15 +196,15 @@ public final class KeyHistory {
     }
 
     /**
-     * Leaves out writes without an answer whose value nobody was told of. They may have met the conditions of others,
-     * which say nothing then.
+     * Omits unacknowledged writes whose value was never observed. They may have satisfied other operations' conditions,
+     * which then prove nothing.
      */
     private List<Operation> seen() {
         Map<Long, Long> times = new HashMap<>();
         List<Operation> chosen = new ArrayList<>();
         List<Operation> open = new ArrayList<>();
         for (Operation operation : operations) {
-            // Deletes and additions without an answer cannot be told from each other by what they leave.
+            // Unacknowledged deletes and additions cannot be told apart by their results.
             boolean unique = operation.kind != Kind.ADD && operation.value != ABSENT;
             (operation.answered() || !unique ? chosen : open).add(operation);
             if (operation.answered() && operation.kind.reads()) {
@@ -234,7 +234,7 @@ public final class KeyHistory {
         return chosen;
     }
 
-    /** By when a write that was doubted has taken effect, if it ever does: a read has shown by then what stays. */
+    /** Returns the latest time at which a write with unknown outcome can take effect; by then a read has settled it. */
     static long settled(Operation write, List<Operation> operations) {
         return operations.stream()
                 .filter(other -> other.kind == Kind.READ && other.start > write.doubted)
@@ -243,7 +243,7 @@ public final class KeyHistory {
                 .orElse(NEVER);
     }
 
-    /** Reads that were shown what an acknowledged write had replaced before they began. */
+    /** Finds reads that returned a value which an acknowledged write had replaced before they began. */
     private List<String> stale(List<Operation> sorted) {
         Map<Long, Operation> writers = new HashMap<>();
         for (Operation operation : sorted) {

@@ -20,7 +20,7 @@ class KeyHistoryTest {
     private static final int HISTORIES = 100;
     private static final int OPERATIONS = 300;
 
-    /** How a cluster may be wrong, at one operation in twenty. */
+    /** A cluster bug that affects one operation in twenty. */
     private enum Bug {
         READS_WHAT_WAS_OVERWRITTEN,
         FORGETS_AN_ANSWERED_WRITE,
@@ -32,7 +32,7 @@ class KeyHistoryTest {
         COUNTS_BACKWARDS,
         CARRIES_OUT_WHAT_IT_REFUSED;
 
-        /** A write without an answer may explain what a condition has found. */
+        /** An unacknowledged write may explain the result of a condition. */
         boolean isAboutConditions() {
             return this == CHANGES_WHAT_IS_NOT_THERE || this == REFUSES_THOUGH_THE_VALUE_IS_AS_EXPECTED;
         }
@@ -43,8 +43,8 @@ class KeyHistoryTest {
     private record Planned(Kind kind, long start, long effect, long end, boolean doubted) {}
 
     /**
-     * Operations take effect at a time of their own between start and end; one in ten has no answer, or that nobody
-     * knows.
+     * Each operation takes effect at some point between its start and end. One in ten has no response or an unknown
+     * outcome.
      */
     private static KeyHistory run(long seed, boolean counts, @Nullable Bug bug) {
         SplittableRandom random = new SplittableRandom(seed);
@@ -70,7 +70,7 @@ class KeyHistoryTest {
             Kind kind = planned.kind;
             if (kind == Kind.CHANGE && state == KeyHistory.ABSENT && bug != Bug.CHANGES_WHAT_IS_NOT_THERE
                     || kind == Kind.MISMATCH && state == before) {
-                kind = Kind.READ; // which finds that there is nothing, or is no answer to a write
+                kind = Kind.READ; // no write or mismatch is possible here, so it only observes the key
             }
             long expected = kind == Kind.MISMATCH ? before : state;
             long value = kind.writes() ? ++ids : state;
@@ -125,7 +125,7 @@ class KeyHistoryTest {
         for (int seed = 0; seed < HISTORIES; seed++) {
             convicted += run(seed, counts, bug).violations().isEmpty() ? 0 : 1;
         }
-        // Some strikes change nothing that a client can see.
+        // Some injected bugs have no effect that a client can observe.
         assertTrue(convicted > HISTORIES / 2, convicted + " of " + HISTORIES);
     }
 
@@ -143,7 +143,7 @@ class KeyHistoryTest {
         assertTrue(history.violations().get(0).startsWith(KeyHistory.STALE), history.violations()::toString);
     }
 
-    /** Clients turn to other keys while the histories are judged, but some are still waiting for an answer then. */
+    /** Clients move on to other keys while histories are checked, but some still have requests in flight. */
     @Test
     void operationsInFlightWhileSettlingAreNotViolations() {
         KeyHistory history = new KeyHistory("key");

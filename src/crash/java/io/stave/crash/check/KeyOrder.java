@@ -23,19 +23,19 @@ final class KeyOrder {
     private static final long SEARCH_TIMEOUT_SECONDS = 20;
     private static final int MAX_SHOWN = 16;
 
-    /** Which operations have taken effect, and what the key has then. */
+    /** A search state: the operations that have taken effect, and the resulting value. */
     private record Position(BitSet done, long state) {}
 
     private final String key;
     private final List<Operation> sorted;
 
-    /** By when each addition without an answer has taken effect, if it ever does. */
+    /** The latest time at which each unacknowledged addition can take effect. */
     private final long[] latest;
 
     /**
      * Prepares the search.
      *
-     * @param sorted the operations by their start
+     * @param sorted the operations, sorted by start time
      */
     KeyOrder(String key, List<Operation> sorted) {
         this.key = key;
@@ -47,7 +47,7 @@ final class KeyOrder {
                 .toArray();
     }
 
-    /** What is wrong; empty if there is such an order. */
+    /** Returns the violations; empty if a valid order exists. */
     List<String> violations() {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SEARCH_TIMEOUT_SECONDS);
         Deque<Position> open = new ArrayDeque<>();
@@ -74,7 +74,7 @@ final class KeyOrder {
         return List.of(explain(furthest));
     }
 
-    /** Operations that can come next, in the order of their start. */
+    /** Returns the operations that can come next, sorted by start time. */
     private List<Integer> possible(BitSet done) {
         List<Integer> possible = new ArrayList<>();
         long end = KeyHistory.NEVER;
@@ -90,7 +90,7 @@ final class KeyOrder {
         return possible;
     }
 
-    /** Does all that has no alternative; null if everything with an answer is done. */
+    /** Applies all forced steps; returns null once every completed operation is applied. */
     private @Nullable Position follow(Position from) {
         BitSet done = from.done;
         long state = from.state;
@@ -108,7 +108,7 @@ final class KeyOrder {
                     sum = i;
                 }
             }
-            if (!more && sum >= 0) { // not before all have seen the sum that it changes
+            if (!more && sum >= 0) { // only after all reads of the current sum
                 done.set(sum);
                 state++;
                 more = true;
@@ -122,7 +122,7 @@ final class KeyOrder {
         }
     }
 
-    /** The positions behind each write that can come next; the most promising last. */
+    /** Returns the position after each write that can come next, the most promising last. */
     private List<Position> next(Position position) {
         long state = position.state;
         int needed = 0;
@@ -151,8 +151,8 @@ final class KeyOrder {
     }
 
     /**
-     * The addition without an answer that comes next if one does: they are alike, but for how long they may still take
-     * effect. A read has shown of some that they have not. Returns -1 if there is none.
+     * Returns the unacknowledged addition to apply next, or -1. Such additions differ only in how late they can still
+     * take effect, and a read has ruled some of them out.
      */
     private int addition(BitSet done) {
         long now = done.isEmpty() ? 0 : sorted.get(done.length() - 1).start();
@@ -170,7 +170,7 @@ final class KeyOrder {
         StringBuilder text = new StringBuilder((lost ? KeyHistory.LOST : "") + key
                 + ": no order explains these answers. At last it had " + furthest.state + " while there were left:");
         long end = left.stream().mapToLong(i -> sorted.get(i).end()).min().orElse(0);
-        left.stream() // Of the many old reads only the one that nothing later can come before.
+        left.stream() // Of the stale reads, list only the one that ends first and so blocks all later operations.
                 .map(sorted::get)
                 .filter(operation -> operation.kind() != Kind.OLD_READ || operation.end() == end)
                 .forEach(operation -> text.append("\n    ").append(operation.text(origin)));

@@ -26,13 +26,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Linearizability {
 
-    /** A write whose version is known, and when it was established. */
+    /** A write with a known version, and the time by which it had taken effect. */
     private static final class Write {
         final Call call;
         final long version;
         long established;
 
-        /** When somebody began to look who found it. */
+        /** The latest start time of a call that observed it. */
         long shown;
 
         Write(Call call, long version) {
@@ -43,7 +43,7 @@ public final class Linearizability {
         }
     }
 
-    /** Versions by the time from which on none below them may be seen or given. */
+    /** For each point in time, the version below which none may be read or assigned any more. */
     private static final class Floor {
         private final long[] times;
         private final long[] versions;
@@ -76,7 +76,7 @@ public final class Linearizability {
 
     private Linearizability() {}
 
-    /** What is wrong with a history, in words; empty if nothing is. */
+    /** Returns descriptions of a history's violations, if any. */
     public static List<String> violations(Collection<Call> calls) {
         Linearizability judge = new Linearizability();
         Map<Integer, List<Call>> byKey = new TreeMap<>();
@@ -89,7 +89,7 @@ public final class Linearizability {
         return judge.violations;
     }
 
-    /** Returns the writes of a key whose version is known. */
+    /** Checks the calls on one key, and returns its writes with known versions. */
     private Collection<Write> judge(List<Call> calls) {
         TreeMap<Long, Write> writes = writes(calls);
         List<Call> lost = calls.stream()
@@ -150,7 +150,7 @@ public final class Linearizability {
         }
     }
 
-    /** The key was absent at some moment of the call. */
+    /** Checks that the key was absent at some point during the call. */
     private void judgeAbsent(Call call, TreeMap<Long, Write> writes, List<Call> lost, Floor floor) {
         long latest = floor.before(call.start());
         if (latest == Stave.NO_VERSION || writes.get(latest).call.kind().deletes()) {
@@ -164,7 +164,8 @@ public final class Linearizability {
     }
 
     /**
-     * Whether a write without an answer, which is a delete or is not, may have come between another write and a call.
+     * Whether an unacknowledged delete (or put, if not {@code deletes}) may have taken effect between a write and a
+     * call.
      */
     private static boolean mayFollow(@Nullable Write write, List<Call> lost, Call call, boolean deletes) {
         return lost.stream()
@@ -173,7 +174,7 @@ public final class Linearizability {
                         && (write == null || other.end() > write.shown));
     }
 
-    /** The write that came just before was the expected one. */
+    /** Checks that the preceding write was the expected one. */
     private void judgeMet(Call call, TreeMap<Long, Write> writes, List<Call> lost) {
         Map.Entry<Long, Write> entry = writes.lowerEntry(call.version());
         Write before = entry == null ? null : entry.getValue();
@@ -184,7 +185,7 @@ public final class Linearizability {
         } else if (writes.containsKey(call.expected())) {
             met = !absent && before.version == call.expected();
         } else {
-            // It was given to a put that nobody answered and nobody read.
+            // The expected version belongs to a put that was neither acknowledged nor read.
             met = call.expected() > (before == null ? 0 : before.version)
                     && call.expected() < call.version()
                     && mayFollow(before, lost, call, false);
@@ -194,7 +195,7 @@ public final class Linearizability {
         }
     }
 
-    /** There was a moment at which the key had not the expected version. */
+    /** Checks that the key did not have the expected version at some point during the call. */
     private void judgeNotMet(Call call, TreeMap<Long, Write> writes, List<Call> lost, Floor floor) {
         Write latest = writes.get(floor.before(call.start()));
         boolean absent = latest == null || latest.call.kind().deletes();
@@ -210,7 +211,7 @@ public final class Linearizability {
         }
     }
 
-    /** Whatever begins after a write was established gets a larger version, of whatever key both are (I3). */
+    /** A write that begins after another has taken effect must get a higher version, on any key (I3). */
     private void judgeOrder(List<Write> all) {
         Floor floor = new Floor(all);
         for (Write write : all) {

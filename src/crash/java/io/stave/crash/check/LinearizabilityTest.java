@@ -27,7 +27,7 @@ class LinearizabilityTest {
 
     private static final int MAX_DURATION = 120;
 
-    /** How a store may be wrong. */
+    /** A store bug to inject. */
     private enum Bug {
         READS_WHAT_WAS_OVERWRITTEN,
         READS_WHAT_NOBODY_WROTE,
@@ -43,14 +43,14 @@ class LinearizabilityTest {
         CARRIES_OUT_A_LOST_CALL_AFTER_THE_CRASH
     }
 
-    /** What a key holds. */
+    /** A key's version and value. */
     private record Cell(long version, long value) {
         static final Cell ABSENT = new Cell(0, 0);
     }
 
     /**
-     * A store that is right but for one bug, which strikes at one call in twenty; each call takes effect at a moment of
-     * its own.
+     * A store that is correct except for one bug, which affects one call in twenty. Each call takes effect at its own
+     * point in time.
      */
     private static final class Store {
         private final SplittableRandom random;
@@ -206,7 +206,7 @@ class LinearizabilityTest {
         for (long seed = 0; seed < HISTORIES; seed++) {
             convicted += Linearizability.violations(new Store(seed, bug).run()).isEmpty() ? 0 : 1;
         }
-        // Where a bug strikes nobody may be looking, least of all at the few calls that a crash cuts off.
+        // A bug may go unobserved, especially in the few calls that a crash interrupts.
         assertTrue(convicted > HISTORIES / 4, convicted + " of " + HISTORIES + " histories");
     }
 }

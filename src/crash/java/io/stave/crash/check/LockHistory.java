@@ -10,21 +10,21 @@ import java.util.concurrent.TimeUnit;
  */
 public final class LockHistory {
 
-    /** By so much a busy client may notice an answer late, and then count from too late a time. */
+    /** Tolerance for a busy client that notices a response late and so starts counting too late. */
     public static final long NOTICED_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final long FORGOTTEN_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-    /** A holder and when he is sure; the token is 0 if he has none that grows. */
+    /** A holder and the interval in which it is sure to hold the lock; the token is 0 without a fencing token. */
     private record Hold(String by, long since, long until, long token) {}
 
     private final List<Hold> holds = new ArrayList<>();
 
     /**
-     * Judges that somebody has got the lock, or has extended it.
+     * Checks an acquisition or extension of the lock.
      *
-     * @param by who, with a name that nobody else has had
-     * @param asked when he asked for it
+     * @param by the holder's unique name
+     * @param asked when the holder sent its request
      */
     public synchronized void taken(String by, long asked, long since, long until, long token) {
         holds.removeIf(hold -> since - hold.until > FORGOTTEN_NANOS);
@@ -41,13 +41,13 @@ public final class LockHistory {
         holds.add(new Hold(by, since, until, token));
     }
 
-    /** Says that a holder is about to release it. */
+    /** Records that a holder is about to release the lock. */
     public synchronized void released(String by, long at) {
         holds.replaceAll(hold ->
                 hold.by.equals(by) && hold.until > at ? new Hold(by, Math.min(hold.since, at), at, hold.token) : hold);
     }
 
-    /** Judges that a write has come through that depends on a token; somebody else may have had a later one. */
+    /** Checks a successful fenced write: no other holder may have had a higher token before it was sent. */
     public synchronized void used(String by, long asked, long token) {
         for (Hold other : holds) {
             if (other.since < asked && other.token > token) {

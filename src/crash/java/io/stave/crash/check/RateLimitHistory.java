@@ -13,27 +13,27 @@ public final class RateLimitHistory {
 
     private final Set<Long> granted = new HashSet<>();
 
-    /** Requests that have taken a turn, or may have. */
+    /** The number of requests that have or may have taken a permit. */
     private long asked;
 
     private long highest;
 
-    /** Notes a request that is about to be sent; returns the highest turn that somebody was granted before. */
+    /** Records a request that is about to be sent, and returns the highest permit granted so far. */
     public synchronized long ask() {
         asked++;
         return highest;
     }
 
-    /** A request was told that nothing was written. */
+    /** Records that a request was rejected without writing anything. */
     public synchronized void refused() {
         asked--;
     }
 
     /**
-     * Judges an answer.
+     * Checks a response.
      *
-     * @param turn 0 if none was left
-     * @param before what {@link #ask} has returned
+     * @param turn the number of the granted permit, or 0 if none was left
+     * @param before the result of {@link #ask}
      */
     public synchronized void answered(long turn, long before) {
         if (turn == 0) {

@@ -18,20 +18,20 @@ public final class SlotVersions {
     private final Map<String, Long> ofKeys = new HashMap<>();
     private long highest;
 
-    /** The highest version that somebody was told; to be asked before a write begins. */
+    /** Returns the highest version reported to any client. Call it before starting a write. */
     public synchronized long highest() {
         return highest;
     }
 
-    /** The highest version that a key is known to have had; to be asked before a read begins. */
+    /** Returns the highest version that a key is known to have had. Call it before starting a read. */
     public synchronized long highest(String key) {
         return ofKeys.getOrDefault(key, 0L);
     }
 
     /**
-     * Judges the version that a write was given.
+     * Checks the version assigned to a write.
      *
-     * @param before the highest one when it began
+     * @param before the highest version when the write began
      */
     public synchronized void wrote(String key, long value, long version, long before) {
         if (version <= before) {
@@ -41,9 +41,9 @@ public final class SlotVersions {
     }
 
     /**
-     * Judges the version that a reader was told.
+     * Checks the version returned by a read.
      *
-     * @param before the highest one of the key when the read began; 0 if it may have been an old one
+     * @param before the key's highest version when the read began; 0 if the read may be stale
      */
     public synchronized void read(String key, long value, long version, long before) {
         if (version < before) {

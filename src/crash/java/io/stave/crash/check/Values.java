@@ -20,17 +20,17 @@ public final class Values {
     /** The keys of writer <i>n</i> start at <i>n</i> times this number. */
     public static final int KEY_STRIDE = 1_000_000;
 
-    /** Length of the part that describes; a value is empty or at least this long. */
+    /** Length of the self-describing header; a value is either empty or at least this long. */
     public static final int HEADER_LENGTH = 4 + 8 + 4 + 4;
 
-    /** The count that an empty value stands for. */
+    /** The count of an empty value. */
     public static final long UNKNOWN = -1;
 
     private static final int CRC_AT = 4 + 8 + 4;
 
     private Values() {}
 
-    /** The key of a number; lengths differ from 8 to 71 bytes. */
+    /** Returns the key for a number; keys have 8 to 71 bytes. */
     public static byte[] key(int number) {
         byte[] digits = String.format("%08d", number).getBytes(StandardCharsets.US_ASCII);
         byte[] key = Arrays.copyOf(digits, digits.length + Math.floorMod(number * 31, 64));
@@ -57,9 +57,9 @@ public final class Values {
     }
 
     /**
-     * The count of a value found under a key, or {@link #UNKNOWN} for an empty one.
+     * Returns the count of a value found under a key, or {@link #UNKNOWN} for an empty one.
      *
-     * @throws IllegalArgumentException if the value is not whole or not this key's
+     * @throws IllegalArgumentException if the value is corrupt or belongs to another key
      */
     public static long count(int key, byte[] value) {
         if (value.length == 0) {

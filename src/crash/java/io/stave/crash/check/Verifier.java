@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  */
 public final class Verifier {
 
-    /** Keys of the verifier's own; no writer has them. */
+    /** The verifier's own keys, which no writer uses. */
     private static final int PROBE = 999_000_000;
 
     private static final int PROBES = 20;
@@ -23,10 +23,10 @@ public final class Verifier {
     private Verifier() {}
 
     /**
-     * Verifies the store itself, and leaves it closed.
+     * Verifies the store in place and closes it.
      *
-     * @return what its recovery found
-     * @throws AssertionError if it does not hold what it must
+     * @return its recovery report
+     * @throws AssertionError if its contents are wrong
      */
     public static RecoveryReport verify(Path directory, Options options, History history) throws IOException {
         RecoveryReport found;
@@ -47,8 +47,8 @@ public final class Verifier {
     }
 
     /**
-     * Verifies a copy of the store as the crash left it, in {@code scratch}. The next run recovers the crashed store a
-     * second time and must come to the same end (I10).
+     * Verifies a copy of the crashed store in {@code scratch}. The next run recovers the original and must reach the
+     * same state (I10).
      */
     public static RecoveryReport verifyCopy(Path directory, Path scratch, Options options, History history)
             throws IOException {
@@ -69,7 +69,7 @@ public final class Verifier {
         return found;
     }
 
-    /** The store works: it takes puts, overwrites, conditions and deletes, and gives them back. */
+    /** Checks that puts, overwrites, conditional writes and deletes work and can be read back. */
     private static void probe(Stave store, History history) {
         for (int i = 0; i < PROBES; i++) {
             int number = PROBE + i;

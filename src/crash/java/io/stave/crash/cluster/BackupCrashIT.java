@@ -54,7 +54,7 @@ class BackupCrashIT {
         }
     }
 
-    /** Kills the command while the target holds up its first request of a kind. */
+    /** Kills the command while the target stalls its first matching request. */
     private static void kill(S3Server target, String request, Object... words) throws Exception {
         CountDownLatch reached = new CountDownLatch(1);
         CountDownLatch killed = new CountDownLatch(1);

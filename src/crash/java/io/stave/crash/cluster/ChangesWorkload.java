@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
  */
 final class ChangesWorkload implements ClientWorkload {
 
-    /** One call in so many does something. */
+    /** One call in this many does work. */
     private static final int USED = 20;
 
     private static final int KEYS = 5;
@@ -29,18 +29,18 @@ final class ChangesWorkload implements ClientWorkload {
     /**
      * An acknowledged write.
      *
-     * @param least its version, or of a delete one that is lower
-     * @param by a version of the slot at which it has taken place
+     * @param least its version, or a lower bound for a delete
+     * @param by a version of the slot by which it had been applied
      */
     private record Written(long least, long by) {}
 
     private final String prefix;
     private final BooleanSupplier mayBeLost;
 
-    /** The last one of each key. */
+    /** The last write of each key. */
     private final Map<String, Written> written = new HashMap<>();
 
-    /** The version of the last change of each key that was shown. */
+    /** The version of each key's last delivered change. */
     private final Map<String, Long> shown = new HashMap<>();
 
     private String cursor = "";
@@ -48,10 +48,10 @@ final class ChangesWorkload implements ClientWorkload {
     private long latestShown;
 
     /**
-     * Creates it.
+     * Creates the workload.
      *
-     * @param prefix of the keys, with braces
-     * @param mayBeLost whether a cursor may be refused by now
+     * @param prefix the key prefix, including a hash tag
+     * @param mayBeLost whether the server may now reject a cursor
      */
     ChangesWorkload(String prefix, BooleanSupplier mayBeLost) {
         this.mayBeLost = mayBeLost;
@@ -76,7 +76,7 @@ final class ChangesWorkload implements ClientWorkload {
             latestWritten = answer.version();
             written.replaceAll((other, earlier) -> earlier.by < latestWritten
                     ? earlier
-                    : new Written(earlier.least, latestWritten)); // a delete, which was before this
+                    : new Written(earlier.least, latestWritten)); // a delete, which preceded this write
             written.put(key, new Written(latestWritten, latestWritten));
         }
         return !answer.isRefused();
@@ -116,7 +116,7 @@ final class ChangesWorkload implements ClientWorkload {
         return true;
     }
 
-    /** Versions of a slot are shown in their order: those before the latest one were all there. */
+    /** A slot's versions are delivered in order, so all those before the latest must have been seen. */
     private void requireShown(String key, Written write) {
         if (write.by <= latestShown && shown.getOrDefault(key, 0L) < write.least) {
             throw new AssertionError(KeyHistory.LOST + "a change of " + key + " from version " + write.least

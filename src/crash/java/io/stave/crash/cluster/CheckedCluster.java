@@ -20,13 +20,13 @@ final class CheckedCluster implements AutoCloseable {
     private boolean survived;
 
     /**
-     * Starts both.
+     * Starts the cluster and its clients.
      *
-     * @param directory is made, and deleted again unless something was wrong
-     * @param rules of Byteman for the nodes, as {@code Rules.clusterOptions} returns them
+     * @param directory created here, and deleted afterwards unless a violation was found
+     * @param rules the nodes' Byteman rules, as returned by {@code Rules.clusterOptions}
      * @param release the class path that the nodes run
-     * @param clock by how many milliseconds that of the first node is wrong
-     * @param drift by how many thousandths that clock runs too fast, from the node's first start on
+     * @param clock the first node's clock offset in milliseconds
+     * @param drift how fast that clock gains, in thousandths, from the node's first start
      */
     CheckedCluster(Path directory, List<String> rules, String release, long clock, int drift, SplittableRandom random)
             throws IOException, InterruptedException {
@@ -44,15 +44,15 @@ final class CheckedCluster implements AutoCloseable {
         clients.start();
     }
 
-    /** Something that is done to a cluster. */
+    /** An action to run against a cluster. */
     interface Scenario {
         void run() throws Exception;
     }
 
     /**
-     * Runs a trial, judges all answers once more, and compares the data of the nodes.
+     * Runs a scenario, checks all responses once more and compares the nodes' data.
      *
-     * @return whether nothing was wrong
+     * @return whether no violation was found
      */
     boolean survives(Scenario trial) throws Exception {
         try {
@@ -64,7 +64,7 @@ final class CheckedCluster implements AutoCloseable {
                 judge.judge(cluster.members(), clients.all());
                 ReplicaComparison.run(cluster);
             }
-        } catch (AssertionError | IOException | CompletionException e) { // all was to be well again
+        } catch (AssertionError | IOException | CompletionException e) { // the cluster should have recovered
             System.out.println(cluster.output());
             e.printStackTrace(System.out);
             System.out.println(judge.report());
@@ -75,7 +75,7 @@ final class CheckedCluster implements AutoCloseable {
         return survived;
     }
 
-    /** Judges what was answered since the last call; returns whether nothing was wrong so far. */
+    /** Checks the responses since the last call and returns whether no violation has been found so far. */
     boolean judge() throws InterruptedException {
         judge.judge(cluster.members(), clients.turn());
         return judge.isContent();

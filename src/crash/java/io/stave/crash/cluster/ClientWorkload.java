@@ -7,7 +7,7 @@ import java.util.SplittableRandom;
 /** A self-checking workload that a client runs occasionally between its other reads and writes. */
 interface ClientWorkload {
 
-    /** A client's connections to the node that it speaks to. */
+    /** A client's connections to its current node. */
     record Connections(int node, ServerConnection web, ServerConnection redis) implements AutoCloseable {
         @Override
         public void close() throws IOException {
@@ -17,10 +17,10 @@ interface ClientWorkload {
     }
 
     /**
-     * Goes on with it, or does nothing this time.
+     * Runs the workload's next operation, or skips this call.
      *
-     * @return whether the node goes on taking requests
-     * @throws AssertionError if the cluster has broken a promise
+     * @return whether the node still accepts requests
+     * @throws AssertionError if the cluster violated a guarantee
      */
     boolean run(Connections at, SplittableRandom random) throws IOException;
 }

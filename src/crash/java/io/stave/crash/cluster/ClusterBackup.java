@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterBackup {
 
-    /** Nobody is promised that a backup is made or restored in time, so one that takes longer is left unjudged. */
+    /** Backup and restore have no time guarantee, so one that takes longer is not checked. */
     private static final int TIMEOUT_SECONDS = 20;
 
     private static final Pattern DIRECTORY = Pattern.compile("\"directory\":\"([^\"]*)\"");
@@ -50,10 +50,10 @@ final class ClusterBackup {
     private final TestCluster cluster;
     private final List<KeyHistory> histories;
 
-    /** Keys that were acknowledged before, and that nobody changes. */
+    /** Keys that were acknowledged before the backup and are never changed. */
     private final Set<String> older;
 
-    /** A backup that begins now. */
+    /** Starts tracking a backup that begins now. */
     ClusterBackup(TestCluster cluster, ClusterClients clients) {
         this.cluster = cluster;
         this.histories = clients.present();
@@ -61,7 +61,9 @@ final class ClusterBackup {
         older.addAll(cluster.probes.witnesses());
     }
 
-    /** Has a node make it, restores it, and adds what it has to the histories. Any fault may prevent it. */
+    /**
+     * Backs up through a node, restores the backup and adds its contents to the histories. Any fault may prevent this.
+     */
     void make(int which) throws IOException, InterruptedException {
         TestNode node = cluster.node(which);
         long start = System.nanoTime();
@@ -69,18 +71,18 @@ final class ClusterBackup {
         long end = System.nanoTime();
         if (directory.find()) {
             Path copy = node.directory.resolve("restored");
-            synchronized (cluster) { // No power is cut while the disk is read.
+            synchronized (cluster) { // Prevents a power cut while the disk is being read.
                 try {
                     var unused = Stave.restore(Path.of(directory.group(1)), copy);
                     read(copy, start, end);
                     cluster.did(NodeEvent.BACKUP);
                 } catch (StaveException e) {
-                    if (which != cluster.spoilt()) { // else the checkpoint may have gone with the disk
+                    if (which != cluster.spoilt()) { // otherwise the checkpoint may have been lost with the disk
                         throw e;
                     }
                 }
             }
-        } else if (cluster.deeds().containsKey(NodeEvent.DIVIDE)) { // Several shards have no checkpoint.
+        } else if (cluster.deeds().containsKey(NodeEvent.DIVIDE)) { // A cluster with several shards has no checkpoint.
             ofShards(node);
         }
     }
@@ -90,7 +92,7 @@ final class ClusterBackup {
         Path target = place.resolve("target");
         long start = System.nanoTime();
         if (!isMade(node, target)) {
-            return; // The nodes may still write there, so it stays as long as the cluster.
+            return; // Nodes may still write there, so it is deleted with the cluster.
         }
         long end = System.nanoTime();
         Path data = place.resolve("restored");
@@ -113,7 +115,7 @@ final class ClusterBackup {
         try {
             Scratch.deleteAll(place);
         } catch (IOException | UncheckedIOException e) {
-            // A node has just tidied up there; the rest goes with the cluster.
+            // A node has just cleaned up there; the rest is deleted with the cluster.
         }
     }
 
@@ -122,7 +124,7 @@ final class ClusterBackup {
         return spoilt != TestCluster.NO_NODE && cluster.node(spoilt).hadBadDisk;
     }
 
-    /** Asks as {@code stave backup create} does, but never reads the node's disk, whose power may be cut meanwhile. */
+    /** Works like {@code stave backup create}, but never reads the node's disk, which may lose power at any time. */
     private static boolean isMade(TestNode node, Path target) throws InterruptedException {
         FutureTask<Boolean> backup = new FutureTask<>(() -> {
             try (Repository repository = Repository.open(target.toString(), true)) {
@@ -132,7 +134,7 @@ final class ClusterBackup {
                 var unused = CheckpointSocket.createBackup(node.data(), repository, Duration.ZERO, (done, total) -> {});
                 return true;
             } catch (BackupException e) {
-                return false; // Any fault may prevent it.
+                return false; // Any fault may prevent the backup.
             }
         });
         new Thread(backup, "backup").start();
@@ -146,7 +148,7 @@ final class ClusterBackup {
         }
     }
 
-    /** Adds what a restored store has to the histories, and deletes the store. */
+    /** Adds a restored store's contents to the histories and deletes the store. */
     private void read(Path store, long start, long end) throws IOException {
         try (Replica data = new Replica(store, transaction -> new CompletableFuture<>(), Runnable::run)) {
             Function<String, @Nullable Value> backup =
@@ -168,7 +170,7 @@ final class ClusterBackup {
         }
     }
 
-    /** Adds what a backup has to the histories, as reads that happened between a start and an end. */
+    /** Adds a backup's contents to the histories, as reads between {@code start} and {@code end}. */
     static void addTo(List<KeyHistory> histories, Function<String, @Nullable Value> backup, long start, long end) {
         for (KeyHistory history : histories) {
             String key = history.key();
@@ -189,7 +191,7 @@ final class ClusterBackup {
         return one;
     }
 
-    /** Null if the value is a long one, which is left out. */
+    /** Returns null for a chunked value, which is skipped. */
     private static @Nullable Long number(@Nullable Value value, boolean counts) {
         if (value == null) {
             return KeyHistory.ABSENT;

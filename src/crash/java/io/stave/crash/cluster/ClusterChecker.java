@@ -30,12 +30,12 @@ final class ClusterChecker {
         }
     }
 
-    /** Whether nothing was wrong so far. */
+    /** Whether no violation has been found so far. */
     boolean isContent() {
         return violations.isEmpty() && clients.complaints().isEmpty();
     }
 
-    /** Says what was wrong, and how much was tried. */
+    /** Reports the violations and how much was tested. */
     String report() {
         clients.complaints().forEach((what, times) -> violations.add(what + ", " + times + " times"));
         StringBuilder text = new StringBuilder();

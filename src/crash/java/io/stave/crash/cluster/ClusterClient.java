@@ -12,16 +12,16 @@ import java.util.concurrent.locks.LockSupport;
 /** A cluster client that uses one node until a request fails, then switches to another. */
 final class ClusterClient {
 
-    /** One call in so many waits for all nodes, but only of one client at a time. */
+    /** One call in this many waits for all nodes. Only one client does so at a time. */
     private static final int CONSISTENCY_ALL_ONE_IN = 200;
 
-    /** One call in so many writes at {@code one}. */
+    /** One call in this many writes at {@code one}. */
     private static final int PLAIN = 40;
 
-    /** One put in so many is sent again, because the client has not waited for the answer. */
+    /** One put in this many is resent without waiting for the response. */
     private static final int LOST_ANSWER = 10;
 
-    /** One call in so many lists keys. */
+    /** One call in this many lists keys. */
     private static final int LIST = 30;
 
     private final ClusterClients clients;
@@ -56,7 +56,7 @@ final class ClusterClient {
                     LockSupport.parkNanos(1_000L * random.nextInt(clients.longestPauseMicros()));
                 }
             } catch (IOException e) {
-                // The next node is tried.
+                // Try the next node.
             } catch (AssertionError | RuntimeException e) {
                 clients.complain(name + " at node " + node + ": " + e);
             }
@@ -65,12 +65,12 @@ final class ClusterClient {
         }
     }
 
-    /** Returns false if the node refused. */
+    /** Returns false if the node rejected the request. */
     private boolean act(Connections at) throws IOException {
         clients.activity().lock();
         try {
             boolean goesOn = step(at);
-            if (!goesOn && !clients.isClosed()) { // what a node takes though it reaches no leader
+            if (!goesOn && !clients.isClosed()) { // a write that a node accepts even without a leader
                 boolean unused = writePlain(at);
             }
             return goesOn;

@@ -37,16 +37,16 @@ final class ClusterClients implements AutoCloseable {
     private static final int CLIENTS = 6;
 
     /**
-     * Keys with a value, of which the twins lie in one slot; pairs of keys that are written together, in one slot and
-     * in two; and counters.
+     * Plain keys, of which the twins share a slot; key pairs that are written together, in one slot and in two; and
+     * counters.
      */
     static final List<String> KEYS =
             List.of("value-1", "value-2", "{twins}1", "{twins}2", "pair-1", "span-1", "count-1", "count-2");
 
-    /** Longer than a server takes for any answer, but that to a write for all nodes. */
+    /** Longer than any response takes, except that to a write at {@code all}. */
     private static final int TIMEOUT_MILLIS = 25_000;
 
-    /** So long after a node has refused to use two slots together, all do. */
+    /** This long after one node rejects a cross-slot request, all nodes must. */
     private static final long SPREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final int LOCKS = 2;
@@ -72,33 +72,33 @@ final class ClusterClients implements AutoCloseable {
     final AtomicLong writes = new AtomicLong();
     final AtomicLong unanswered = new AtomicLong();
 
-    /** Each client holds it for reading while it does something. */
+    /** Each client holds the read lock during an operation. */
     private final ReadWriteLock activity = new ReentrantReadWriteLock(true);
 
     private volatile List<Integer> nodes = List.of(0, 1, 2);
 
-    /** Whether the cluster has gone on without a majority, after which nobody can tell whether changes are missing. */
+    /** Whether a quorum recovery has happened, after which missing changes cannot be detected. */
     private volatile boolean wereRecovered;
 
     private volatile int generation;
 
-    /** When a node first refused to use two slots together. */
+    /** When a node first rejected a cross-slot request. */
     private volatile long divided = KeyHistory.NEVER;
 
-    /** Whether all speed is theirs. */
+    /** Whether these clients are the only load on the cluster. */
     private volatile boolean alone = true;
 
     private volatile boolean rests;
     private volatile boolean losesAnswers;
     private volatile boolean closed;
 
-    /** Of all acknowledged writes, when the last one began. Guarded by this. */
+    /** The latest start time of any acknowledged write. Guarded by this. */
     private long latest;
 
     /**
-     * Creates them.
+     * Creates the clients.
      *
-     * @param release the class path that the nodes begin with: an earlier release runs no scripts, and shows no changes
+     * @param release the nodes' initial class path; an earlier release has no scripts and no change feed
      */
     ClusterClients(TestCluster cluster, String release, SplittableRandom random) {
         this.scripts = !TestCluster.isOld(release);
@@ -119,7 +119,7 @@ final class ClusterClients implements AutoCloseable {
         threads.forEach(Thread::start);
     }
 
-    /** Clients speak to these nodes from now on. */
+    /** Sets the nodes that clients connect to. */
     void nodes(Collection<Integer> members) {
         nodes = List.copyOf(members);
     }
@@ -129,12 +129,14 @@ final class ClusterClients implements AutoCloseable {
         return now.get(random.nextInt(now.size()));
     }
 
-    /** To be held by a client while it does something. */
+    /** The lock that a client must hold during an operation. */
     Lock activity() {
         return activity.readLock();
     }
 
-    /** Has most nodes be lost while no client does anything, so that the survivor may have all that was said. */
+    /**
+     * Loses a majority of the nodes while all clients are idle, so that the survivor can have every acknowledged write.
+     */
     void loseMajority(Procedure.Action loss) throws IOException, InterruptedException {
         activity.writeLock().lock();
         try {
@@ -146,22 +148,22 @@ final class ClusterClients implements AutoCloseable {
         }
     }
 
-    /** Has clients leave the speed of the cluster to others: they pause for longer, and write no long values. */
+    /** Leaves capacity for another load: clients pause longer and write no large values. */
     void slowDown() {
         alone = false;
     }
 
-    /** Has them do little, which leaves the processors to nodes that start; or no longer. */
+    /** Turns throttling on or off. It leaves the CPUs to nodes that are starting. */
     void rest(boolean now) {
         rests = now;
     }
 
-    /** Between two requests of a client. */
+    /** The maximum pause between two requests of a client. */
     int longestPauseMicros() {
         return rests ? 200_000 : alone ? 4_000 : 50_000;
     }
 
-    /** Whether clients often leave before the answer, and send the same request again. */
+    /** Sets whether clients often disconnect before the response and resend the request. */
     void loseAnswers(boolean often) {
         losesAnswers = often;
     }
@@ -170,12 +172,12 @@ final class ClusterClients implements AutoCloseable {
         return losesAnswers;
     }
 
-    /** A node without a replica asks another one, whose lag it does not tell. */
+    /** A node without a replica forwards reads and does not report the other node's lag. */
     boolean isLagWhole() {
         return cluster.hasAllEverywhere();
     }
 
-    /** A write at {@code all} does not wait for a replica that was just given up, and that may still be read. */
+    /** A write at {@code all} does not wait for a replica that was just dropped but may still serve reads. */
     boolean keepsItsReplicas(int node) {
         return cluster.hasAllEverywhere() && !cluster.node(node).isLeaving;
     }
@@ -184,7 +186,7 @@ final class ClusterClients implements AutoCloseable {
         return closed;
     }
 
-    /** When the clients began. */
+    /** When the clients started. */
     long beginning() {
         return beginning;
     }
@@ -194,7 +196,7 @@ final class ClusterClients implements AutoCloseable {
         return alone || !ScenarioValues.isLong(value) ? value : nextValue();
     }
 
-    /** What a value stands for in bytes that somebody has found. */
+    /** Decodes the number from a value that was read. */
     static long value(byte[] bytes) {
         return ScenarioValues.value(bytes);
     }
@@ -220,12 +222,12 @@ final class ClusterClients implements AutoCloseable {
         return plain;
     }
 
-    /** Held by who waits for all nodes, which takes long if one is down. */
+    /** Held by the client that waits for all nodes, which takes long if one is down. */
     Semaphore waitsForAll() {
         return waitsForAll;
     }
 
-    /** From when a lifetime counts whose write was just answered: beside an earlier release, from the request. */
+    /** When the TTL of a just-acknowledged write starts. With an earlier release, it starts at the request. */
     private long lifeBegins(long asked) {
         return scripts ? StallDetector.answered(asked) : asked;
     }
@@ -249,7 +251,7 @@ final class ClusterClients implements AutoCloseable {
                 : (at, random) -> true;
     }
 
-    /** Sends a request to one node after the other until it is answered. */
+    /** Retries a request on random nodes until it gets a response. */
     Answer insist(Request request, SplittableRandom random) throws IOException {
         while (!closed) {
             int node = anyNode(random);
@@ -263,14 +265,14 @@ final class ClusterClients implements AutoCloseable {
                     }
                 }
             } catch (IOException e) {
-                // The next node may know what has become of it.
+                // The next node may know the outcome.
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
         }
         throw new IOException("given up");
     }
 
-    /** Judges what a request was answered that needs two slots: when the keys are spread, all nodes refuse it. */
+    /** Checks the response to a cross-slot request: once the data is sharded, all nodes must reject it. */
     void spanned(Answer answer, long start) {
         if (answer.isCrossSlot()) {
             divided = Math.min(divided, System.nanoTime());
@@ -279,7 +281,7 @@ final class ClusterClients implements AutoCloseable {
         }
     }
 
-    /** Begins to upload a value of up to 40 MB to a node. */
+    /** Starts uploading a value of up to 40 MB to a node. */
     Thread upload(int node, SplittableRandom random) {
         KeyHistory history = history("upload");
         long value = -values.incrementAndGet();
@@ -296,7 +298,7 @@ final class ClusterClients implements AutoCloseable {
                                 server.call(server.put(history.key(), bytes, Long.MAX_VALUE, random.nextBoolean()));
                         history.end(begun, KeyWriter.ended(begun, answer, System.nanoTime()));
                     } catch (IOException e) {
-                        unanswered.incrementAndGet(); // Nobody knows whether it is there.
+                        unanswered.incrementAndGet(); // The outcome is unknown.
                     }
                 },
                 "uploader");
@@ -308,12 +310,12 @@ final class ClusterClients implements AutoCloseable {
         return "g" + generation + "-";
     }
 
-    /** The history of one of the present keys. */
+    /** The history of a key of the current generation. */
     KeyHistory history(String name) {
         return histories.computeIfAbsent(prefix() + name, KeyHistory::new);
     }
 
-    /** The versions in the slot of a key whose history is kept. */
+    /** The versions seen in the slot of a tracked key. */
     SlotVersions versions(String key) {
         int brace = key.indexOf('}');
         return versions.computeIfAbsent(brace < 0 ? key : key.substring(0, brace), slot -> new SlotVersions());
@@ -327,7 +329,7 @@ final class ClusterClients implements AutoCloseable {
                 .toList();
     }
 
-    /** Has clients use new keys. Returns the histories of the present ones. */
+    /** Switches the clients to new keys and returns the histories of the current ones. */
     List<KeyHistory> turn() {
         List<KeyHistory> present = present();
         String before = "g" + (generation - 1) + "-";
@@ -345,12 +347,12 @@ final class ClusterClients implements AutoCloseable {
         complaints.merge(what, 1L, Long::sum);
     }
 
-    /** What servers did or said that they should not have. */
+    /** The incorrect server behaviour that clients have observed. */
     Map<String, Long> complaints() {
         return complaints;
     }
 
-    /** Waits until a write was acknowledged that began after a time; returns whether that came to pass. */
+    /** Waits for an acknowledged write that started after the given time. Returns false on timeout. */
     synchronized boolean awaitWrite(long after, long patienceMillis) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMillis);
         while (latest < after) {
@@ -371,7 +373,7 @@ final class ClusterClients implements AutoCloseable {
         }
     }
 
-    /** Reads keys at a node, after everything else; waits until it answers. */
+    /** Does the final reads on a node, retrying until it responds. */
     void readAll(int node, List<KeyHistory> keys) throws InterruptedException {
         KeyReader reader = new KeyReader(this, "after all, node " + node, true);
         int found = 0;
@@ -392,12 +394,12 @@ final class ClusterClients implements AutoCloseable {
                     plain.check(at.web(), cluster.probes::refusedHandOffs, deadline - System.nanoTime());
                     plainToo = true;
                 }
-            } catch (AssertionError e) { // which is a finding, and not the end
+            } catch (AssertionError e) { // a finding, but the run continues
                 complain("after all, node " + node + ": " + e.getMessage());
                 plainToo = found == keys.size();
                 found = Math.min(found + 1, keys.size());
             } catch (IOException e) {
-                why = e.toString(); // it is tried again
+                why = e.toString(); // retry
             }
             if (System.nanoTime() > deadline) {
                 throw new AssertionError("node " + node + " does not answer: " + why);
@@ -406,7 +408,7 @@ final class ClusterClients implements AutoCloseable {
         }
     }
 
-    /** Ends the clients; returns when the last has its answer. */
+    /** Stops the clients and waits for their last responses. */
     @Override
     public void close() {
         boolean isFirst = !closed;

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("proof")
 class ClusterCrashIT {
 
-    /** What a short proof tries. */
+    /** The faults of a short run. */
     private static final List<ClusterFault> SAMPLE = List.of(
             ClusterFault.KILL_LEADER,
             ClusterFault.PAUSE_LEADER,
@@ -34,7 +34,7 @@ class ClusterCrashIT {
             ClusterFault.KILL_LEADER,
             ClusterFault.KILL_FOLLOWER);
 
-    /** What takes one node away at a time, or adds and removes some: clients should hardly notice. */
+    /** Faults that take out one node at a time or change the membership. Clients should barely notice them. */
     private static final List<ClusterFault> SURVIVED = List.of(
             ClusterFault.KILL_LEADER,
             ClusterFault.KILL_FOLLOWER,
@@ -64,7 +64,7 @@ class ClusterCrashIT {
                 "", run(false, "faults=" + faults, "minutes=" + minutes, "release=" + release, "steady=" + steady));
     }
 
-    /** Each bug, and faults that show it. */
+    /** Each seeded bug, with the faults that expose it. */
     static List<Arguments> bugs() {
         return List.of(
                         Arguments.of("bug: reads skip the leader check", "KILL_FOLLOWER"),
@@ -80,7 +80,7 @@ class ClusterCrashIT {
         assertNotEquals("", run(true, "faults=" + faults, "rules=" + bug));
     }
 
-    /** What a trial has found, in a network and with disks of its own if that is possible. */
+    /** Runs a scenario and returns its findings. It gets its own network and disks if possible. */
     private String run(boolean isWanted, String... settings) throws Exception {
         String obstacle = Scenarios.obstacle();
         if (obstacle != null) {

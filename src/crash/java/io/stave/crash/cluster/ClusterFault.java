@@ -34,7 +34,7 @@ enum ClusterFault {
             cluster.kill(0, 1, 2);
         }
     },
-    /** The leader sleeps until another one is elected, and wakes with requests that came meanwhile. */
+    /** The leader is paused until another is elected, and resumes with requests queued. */
     PAUSE_LEADER(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -47,14 +47,14 @@ enum ClusterFault {
             cluster.pause(follower(cluster, random));
         }
     },
-    /** The leader sees neither of the others, but its clients. */
+    /** The leader is partitioned from both peers but not from its clients. */
     CUT_OFF_LEADER(true, true) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.isolate(cluster.leader());
         }
     },
-    /** Each node sees a majority, and no two the same one. */
+    /** Each node reaches a majority, but no two reach the same one. */
     CUT_ONE_LINK(true, true) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -64,7 +64,7 @@ enum ClusterFault {
             cluster.cut(other, leader);
         }
     },
-    /** A node that is cut off takes plain writes by itself, and brings them to the others, also after a kill. */
+    /** A partitioned node accepts plain writes as hand-offs and delivers them later, even after a kill. */
     HAND_OFF(true, true) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -79,7 +79,7 @@ enum ClusterFault {
             cluster.awaitKey(key);
         }
     },
-    /** What the leader sends to one node, or to both, is lost, and it hears them all the same; or the reverse. */
+    /** A one-way partition between the leader and one or both peers, in either direction. */
     CUT_ONE_WAY(true, true) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -108,7 +108,7 @@ enum ClusterFault {
             cluster.slowNetwork(cluster.leader(), random.nextInt(500, 5_000));
         }
     },
-    /** A node loses what it has not forced. */
+    /** A node loses its unsynced data. */
     POWER_CUT_OF_ONE(true, true) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -121,7 +121,7 @@ enum ClusterFault {
             cluster.cutPower(0, 1, 2);
         }
     },
-    /** The node with the newest data sleeps while another loses what it has not forced. */
+    /** The node with the newest data is paused while another loses its unsynced data. */
     POWER_CUT_DURING_PAUSE(false, true) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -134,8 +134,8 @@ enum ClusterFault {
         }
     },
     /**
-     * All nodes stop; two come back and take writes; one of those gives way to the third, which has to learn of them
-     * from the other.
+     * All nodes stop, and two restart and accept writes. One of those is then replaced by the third, which must get the
+     * writes from the other.
      */
     START_IN_ANY_ORDER(true, false) {
         @Override
@@ -151,7 +151,7 @@ enum ClusterFault {
             cluster.start(late);
         }
     },
-    /** One after the other stops as it is asked to, and starts again. */
+    /** Each node in turn shuts down gracefully and restarts. */
     ROLLING_RESTART(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -163,8 +163,8 @@ enum ClusterFault {
         }
     },
     /**
-     * One after the other stops and starts with the tested release, while another one dies. Has nodes of two releases
-     * work together where the trial began with an earlier one.
+     * Each node in turn restarts with the release under test, while another one dies. If the scenario started with an
+     * earlier release, this runs a mixed-version cluster.
      */
     UPGRADE(true, false) {
         @Override
@@ -182,7 +182,7 @@ enum ClusterFault {
             }
         }
     },
-    /** A node comes back with nothing, under the address that it had. */
+    /** A node returns at its old address with an empty disk. */
     EMPTY_DISK(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -192,7 +192,7 @@ enum ClusterFault {
             cluster.start(node);
         }
     },
-    /** A shard is divided, and a node dies before, during or after that. */
+    /** A shard is split, and a node dies before, during or after the split. */
     DIVIDE(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -201,7 +201,7 @@ enum ClusterFault {
             cluster.kill(random.nextInt(TestCluster.NODES));
         }
     },
-    /** A node is removed, and joins again with an empty disk. */
+    /** A node is removed and rejoins with an empty disk. */
     REMOVE_AND_ADD(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -213,7 +213,7 @@ enum ClusterFault {
             cluster.start(node);
         }
     },
-    /** Two more nodes join and are removed again, while others are cut off, paused or killed. */
+    /** Two more nodes join and are removed again, while others are partitioned, paused or killed. */
     GROW_AND_SHRINK(true, true) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -237,7 +237,7 @@ enum ClusterFault {
             cluster.heal();
         }
     },
-    /** A node with an empty disk joins, and the leader dies while the node gets its data. */
+    /** A node joins with an empty disk, and the leader dies during the snapshot transfer. */
     KILL_DURING_SNAPSHOT(false, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -251,8 +251,8 @@ enum ClusterFault {
         }
     },
     /**
-     * A bit of one node's log, data or votes changes while it is off. Whether it notices or not, nobody must be given a
-     * wrong answer until it is replaced.
+     * A bit flips in a stopped node's log, data or vote. Whether or not the node notices, no client may get a wrong
+     * response before it is replaced.
      */
     DAMAGED_FILE(true, false) {
         @Override
@@ -273,7 +273,7 @@ enum ClusterFault {
             cluster.fill(random.nextInt(TestCluster.NODES));
         }
     },
-    /** Clients leave before they are answered and send the same again, while the leader dies. */
+    /** Clients disconnect before the response and resend the request, while the leader dies. */
     LOST_ANSWERS(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -282,7 +282,7 @@ enum ClusterFault {
             cluster.kill(cluster.leader());
         }
     },
-    /** A value of many megabytes arrives while the leader dies. */
+    /** The leader dies during the upload of a multi-megabyte value. */
     LONG_UPLOAD(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -302,7 +302,7 @@ enum ClusterFault {
             cluster.backUp(node);
         }
     },
-    /** The clock of a node, often the leader's, is hours ahead or behind. */
+    /** One node's clock, often the leader's, jumps forward or back by hours. */
     CLOCK_JUMP(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -310,7 +310,7 @@ enum ClusterFault {
             cluster.turnOn(node, FaultSwitches.CLOCK, random.nextInt(-10_000_000, 10_000_000));
         }
     },
-    /** Each force of the leader takes some seconds, until another node leads. */
+    /** Every fsync on the leader takes seconds, until another node becomes leader. */
     SLOW_DISK(true, false) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -319,7 +319,7 @@ enum ClusterFault {
             cluster.awaitLeaderOtherThan(leader);
         }
     },
-    /** A force fails at the leader, and what it should have forced is gone. */
+    /** An fsync fails on the leader, and the unsynced data is lost. */
     FAILING_DISK(true, true) {
         @Override
         void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -330,10 +330,10 @@ enum ClusterFault {
         }
     };
 
-    /** Whether writes must go on. */
+    /** Whether writes must keep succeeding. */
     final boolean writesGoOn;
 
-    /** Whether it takes disks and a network of the test's own. */
+    /** Whether the fault needs the test's own disks and network. */
     final boolean needsMachines;
 
     ClusterFault(boolean writesGoOn, boolean needsMachines) {

@@ -64,7 +64,7 @@ class ClusterGuaranteesTest {
         versions.wrote("a", 1, 10, 0);
         versions.wrote("b", 2, 11, versions.highest());
         versions.wrote("b", 3, 13, 10);
-        versions.wrote("a", 4, 12, 11); // both were under way
+        versions.wrote("a", 4, 12, 11); // the two were concurrent
         versions.read("a", 1, 10, 0);
         breaks(() -> versions.wrote("a", 5, 13, versions.highest()));
         breaks(() -> versions.read("a", 1, 10, versions.highest("a")));
@@ -76,7 +76,7 @@ class ClusterGuaranteesTest {
     void eachRateLimitPermitIsGrantedOnce() {
         RateLimitHistory allowance = new RateLimitHistory();
         long first = allowance.ask();
-        allowance.answered(2, allowance.ask()); // both were under way
+        allowance.answered(2, allowance.ask()); // the two were concurrent
         allowance.answered(1, first);
         long before = allowance.ask();
         breaks(() -> allowance.answered(2, 0));
@@ -182,7 +182,7 @@ class ClusterGuaranteesTest {
         breaks(() -> ExpiringKey.requireGone(Set.of("gone"), Set.of("alive", "gone")));
     }
 
-    /** A pair of keys is given 1 before a backup, 2 while it is made, and 3 after it. */
+    /** A key pair is set to 1 before a backup, to 2 during it and to 3 after it. */
     private static List<String> violationsOfBackup(String first, String second) {
         KeyHistory history = new KeyHistory("pair");
         for (int value = 1; value <= 3; value++) {
@@ -233,7 +233,7 @@ class ClusterGuaranteesTest {
         breaks(() -> watch.judge(request, null, start, start + seconds(24)));
         breaks(() -> watch.judge(atAll, OK, start, start + seconds(44)));
         breaks(() -> watch.judge(request, error("UNAVAILABLE"), start, start + seconds(14)));
-        watch.heard(start + seconds(90)); // it was asleep for half a minute
+        watch.heard(start + seconds(90)); // it was paused for half a minute
         watch.judge(request, OK, start + seconds(50), start + seconds(95));
         breaks(() -> watch.judge(request, OK, start + seconds(20), start + seconds(91)));
     }
@@ -255,7 +255,7 @@ class ClusterGuaranteesTest {
         breaks(() -> KeyWriter.ended(write, new Answer(412, null), 20));
     }
 
-    /** Each error that clients take is in the tables of the pages, and no other is taken. */
+    /** The errors that the clients tolerate must be exactly those in the documentation's tables. */
     @Test
     void knownErrorsMatchTheDocumentation() throws IOException {
         String http = Files.readString(Path.of("docs/SERVER.md"));

@@ -22,7 +22,7 @@ final class ClusterOperator {
 
     private static final int MAX_SHARDS = 5;
 
-    /** Those that come and go. */
+    /** The extra nodes that join and leave. */
     private static final List<Integer> MORE =
             IntStream.range(TestCluster.NODES, TestCluster.MAX_NODES).boxed().toList();
 
@@ -34,7 +34,7 @@ final class ClusterOperator {
         this.cluster = cluster;
     }
 
-    /** Begins something that may take a while, unless something else is under way. */
+    /** Starts a long-running action, unless another is in progress. */
     void begin(Procedure.Action action) {
         if (isIdle()) {
             CompletableFuture<Void> done = new CompletableFuture<>();
@@ -54,9 +54,9 @@ final class ClusterOperator {
     }
 
     /**
-     * Whether nothing is under way.
+     * Whether no action is in progress.
      *
-     * @throws java.util.concurrent.CompletionException if it could not be done
+     * @throws java.util.concurrent.CompletionException if the last action failed
      */
     boolean isIdle() {
         if (begun.isDone()) {
@@ -65,12 +65,12 @@ final class ClusterOperator {
         return begun.isDone();
     }
 
-    /** Waits until that is so. */
+    /** Waits for the current action to finish. */
     void finish() {
         begun.join();
     }
 
-    /** What is waited for and how the cluster is, for whoever has to find out why it has stalled. */
+    /** Describes what the operator is waiting for and the cluster's state, to diagnose a stall. */
     String sees() {
         List<String> lines = new ArrayList<>();
         lines.add(begun.isDone() ? "the operator is idle" : "the operator waits for " + awaited);
@@ -84,7 +84,7 @@ final class ClusterOperator {
         return String.join("\n", lines) + "\n";
     }
 
-    /** The first node that is no member, or {@link TestCluster#NO_NODE}. */
+    /** The first node that is not a member, or {@link TestCluster#NO_NODE}. */
     int spare() {
         return IntStream.range(0, TestCluster.MAX_NODES)
                 .filter(node -> !cluster.members().contains(node))
@@ -97,31 +97,31 @@ final class ClusterOperator {
         return all.get(random.nextInt(all.size()));
     }
 
-    /** A member that is not the given node, by any number. */
+    /** Picks a member other than {@code node}. Any value of {@code which} is valid. */
     int other(int node, int which) {
         List<Integer> others =
                 cluster.members().stream().filter(one -> one != node).toList();
         return others.get(which % others.size());
     }
 
-    /** Whether a node can be removed now. One that has lost something would join again by itself. */
+    /** Whether a node can be removed now. One that has lost data would rejoin automatically. */
     boolean mayLeave(int node) {
         return isIdle() && cluster.members().contains(node) && node != cluster.spoilt();
     }
 
-    /** In how many shards the data lies. */
+    /** The number of shards. */
     int shards() throws IOException {
         try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
             return client.shards().size();
         }
     }
 
-    /** Has the data spread over some shards more, unless there are many; does not wait for that. */
+    /** Requests more shards, up to a maximum, without waiting. */
     void divideFurther(int more) throws IOException {
         ask(Math.min(MAX_SHARDS, Math.max(1, shards()) + more));
     }
 
-    /** Likewise over so many, and waits until they have it. */
+    /** Requests {@code count} shards and waits until they exist. */
     void divide(int count) throws IOException, InterruptedException {
         ask(count);
         await(count + " shards", () -> shards() >= count);
@@ -135,9 +135,9 @@ final class ClusterOperator {
     }
 
     /**
-     * Has a node join, and waits until it is a member.
+     * Adds a node and waits until it is a member.
      *
-     * @param replaced the node whose place it takes, by its address; empty if none
+     * @param replaced the address of the node that it replaces, or an empty string
      */
     void join(int which, String replaced) throws InterruptedException {
         TestNode node = cluster.node(which);
@@ -150,7 +150,7 @@ final class ClusterOperator {
         node.replaces = "";
     }
 
-    /** Has more nodes join, and clients use them; does not wait for that. */
+    /** Adds the extra nodes and lets clients use them, without waiting. */
     void grow() throws IOException {
         for (int node : MORE) {
             cluster.add(node);
@@ -158,7 +158,7 @@ final class ClusterOperator {
         }
     }
 
-    /** Has those leave again; does not wait for that, for they first give their shards to others. */
+    /** Starts removing the extra nodes. Does not wait, because they first hand over their shards. */
     void shrink() throws IOException {
         try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
             for (int node : MORE) {
@@ -167,7 +167,7 @@ final class ClusterOperator {
         }
     }
 
-    /** Waits until they have left, and ends them. */
+    /** Waits until the extra nodes have left, and stops them. */
     void awaitShrunk() throws IOException, InterruptedException {
         for (int node : MORE) {
             remove(node);
@@ -177,7 +177,7 @@ final class ClusterOperator {
         }
     }
 
-    /** Removes a node from the cluster; waits until that is done. */
+    /** Removes a node from the cluster and waits for completion. */
     void remove(int which) throws InterruptedException {
         String name = cluster.name(which);
         cluster.did(NodeEvent.REMOVE);
@@ -188,14 +188,14 @@ final class ClusterOperator {
         });
     }
 
-    /** Has a node take the place of another one, and ends that one. */
+    /** Replaces a node and stops the old one. */
     void replace(int old, int next) throws IOException, InterruptedException {
         join(next, cluster.name(old));
         awaitLeft(old);
         retire(old);
     }
 
-    /** Waits until a node is no member, which others see to. */
+    /** Waits until the cluster has removed a node. */
     private void awaitLeft(int which) throws InterruptedException {
         await("that node " + which + " leaves", () -> {
             try (ClusterClient client = cluster.client(which)) {
@@ -204,7 +204,7 @@ final class ClusterOperator {
         });
     }
 
-    /** Ends a node that is no member any more, and deletes all that it has. */
+    /** Stops a removed node and deletes its data. */
     void retire(int which) throws IOException, InterruptedException {
         cluster.forget(which);
         cluster.kill(which);
@@ -213,7 +213,7 @@ final class ClusterOperator {
         cluster.node(which).isLeaving = false;
     }
 
-    /** Stops a node as it is asked to, and starts it again. */
+    /** Shuts a node down gracefully and restarts it. */
     void restart(int which) throws IOException, InterruptedException {
         TestNode node = cluster.node(which);
         Jvm last = node.runs() ? node.process : null;
@@ -224,7 +224,7 @@ final class ClusterOperator {
         join(which, "");
     }
 
-    /** Starts a node that has forgotten something, and waits until it is a member under another name. */
+    /** Starts a node that has lost data and waits until it has rejoined under a new id. */
     void rejoin(int which) throws IOException, InterruptedException {
         TestNode node = cluster.node(which);
         String before = node.name();
@@ -234,7 +234,7 @@ final class ClusterOperator {
         });
     }
 
-    /** Has the cluster go on with a node that is left alone. */
+    /** Recovers the cluster from a single surviving node. */
     void recover(int which) throws InterruptedException {
         await("that node " + which + " goes on alone", () -> {
             if (!cluster.node(which).isAlive() && !cluster.node(which).isLost) {
@@ -245,16 +245,16 @@ final class ClusterOperator {
                 if (members.size() == 1 && members.get(0).leads()) {
                     return true;
                 }
-                var unused = client.recover(true); // refused for some seconds, in which a leader might come
+                var unused = client.recover(true); // rejected for a few seconds, in case a leader appears
                 return false;
             }
         });
     }
 
     /**
-     * Founds another cluster on a node that is no member, and waits until that answers.
+     * Bootstraps a second cluster on a non-member node and waits until it responds.
      *
-     * @param backups of the first cluster, with whose data the other one begins; null for none
+     * @param backups backups of the first cluster to restore, or null to start empty
      */
     void found(int which, @Nullable Path backups) throws InterruptedException {
         TestNode node = cluster.node(which);
@@ -274,7 +274,7 @@ final class ClusterOperator {
         });
     }
 
-    /** Adds a backup of the cluster to some in a directory, by a command that runs where a node is not running. */
+    /** Adds a backup of the cluster to a directory, running the command in place of a stopped node. */
     void backUp(int which, Path backups) throws InterruptedException {
         await("a backup in " + backups, () -> {
             Path member = cluster.node(cluster.members().first()).data();
@@ -282,7 +282,7 @@ final class ClusterOperator {
         });
     }
 
-    /** Waits for something that is tried again if it fails. */
+    /** Waits for a condition, retrying if it throws. */
     private void await(String what, Callable<Boolean> condition) throws InterruptedException {
         long start = System.nanoTime();
         String why = "";

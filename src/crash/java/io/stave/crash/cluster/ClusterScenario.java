@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ClusterScenario {
 
-    /** Exit code if a write was lost, or an answer was wrong. */
+    /** The exit code for a lost write or a wrong response. */
     static final int VIOLATION_EXIT_CODE = 3;
 
     private static final String ANY = "any";
@@ -29,11 +29,11 @@ public final class ClusterScenario {
     private static final int WARM_UP_SECONDS = 30;
     private static final int FAULTS_BETWEEN_REPORTS = 5;
 
-    /** After these another node has to lead. */
+    /** The faults that must cause a failover. */
     private static final Set<ClusterFault> FAILOVERS =
             EnumSet.of(ClusterFault.KILL_LEADER, ClusterFault.PAUSE_LEADER, ClusterFault.CUT_OFF_LEADER);
 
-    /** Users are promised five seconds, but all nodes and clients share this machine. */
+    /** The documented limit is five seconds, but here all nodes and clients share one machine. */
     private static final long MAX_FAILOVER_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Map<String, String> settings;
@@ -49,11 +49,15 @@ public final class ClusterScenario {
     }
 
     /**
-     * Arguments, each as {@code name=value}: {@code directory}, {@code seed}, {@code isolated}, {@code faults} by their
-     * names or {@code any}, {@code minutes}, {@code rules}, how those of {@code cluster.btm} begin that the nodes obey,
-     * {@code release}, the class path of an earlier release that the nodes begin with, and {@code steady}, at which
-     * part of its speed the cluster is used by a {@link SteadyLoad} beside; then a fault comes each minute, and the
-     * nodes obey no rules, which would slow them down.
+     * Runs the scenario. Arguments have the form {@code name=value}:
+     * <ul>
+     *   <li>{@code directory}, {@code seed}, {@code isolated} and {@code minutes}
+     *   <li>{@code faults}: fault names, or {@code any}
+     *   <li>{@code rules}: name prefixes of the {@code cluster.btm} rules to load into the nodes
+     *   <li>{@code release}: the class path of an earlier release that the nodes start with
+     *   <li>{@code steady}: the fraction of the cluster's throughput that a concurrent {@link SteadyLoad} uses. There
+     *       is then one fault per minute, and no rules are loaded, as they would slow the nodes down.
+     * </ul>
      */
     public static void main(String[] arguments) throws Exception {
         ClusterScenario trial = new ClusterScenario(arguments);
@@ -73,7 +77,7 @@ public final class ClusterScenario {
         double steady = Double.parseDouble(settings.getOrDefault("steady", "0"));
         String rules = settings.getOrDefault("rules", "fault");
         if (steady > 0) {
-            options.addAll(List.of("-Xmx512m", "-XX:TieredStopAtLevel=4")); // as servers run
+            options.addAll(List.of("-Xmx512m", "-XX:TieredStopAtLevel=4")); // as in production
         } else {
             options.addAll(Rules.clusterOptions(rules, directory));
         }
@@ -115,7 +119,7 @@ public final class ClusterScenario {
         }
     }
 
-    /** The faults that were asked for, but for those that cannot be had. */
+    /** The requested faults, except those that this environment cannot inject. */
     private List<ClusterFault> chosen(boolean isolated) {
         String names = settings.getOrDefault("faults", ANY);
         List<ClusterFault> chosen = new ArrayList<>(
@@ -130,7 +134,7 @@ public final class ClusterScenario {
         return chosen;
     }
 
-    /** Has all of them happen in their order; for some minutes, again and again in any order. */
+    /** Injects all faults in order or, for a timed run, repeatedly in random order. */
     private void spoil(
             TestCluster cluster,
             ClusterClients clients,
@@ -149,7 +153,7 @@ public final class ClusterScenario {
                 break;
             }
             ClusterFault fault = left.remove(minutes == 0 ? 0 : random.nextInt(left.size()));
-            cluster.awaitWrites(random.nextInt(MAX_WRITES)); // that there is something to lose
+            cluster.awaitWrites(random.nextInt(MAX_WRITES)); // so that there is data to lose
             load.trouble();
             long start = System.nanoTime();
             faults.merge(fault, 1, Integer::sum);
@@ -167,7 +171,7 @@ public final class ClusterScenario {
                 }
                 cluster.awaitWrites(random.nextInt(MAX_WRITES));
             } else {
-                TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_MILLIS)); // for clients to run into it
+                TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_MILLIS)); // so that clients run into the fault
             }
             cluster.heal();
             cluster.awaitMembers();

@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExpiringKey {
 
-    /** So much later a key may go. */
+    /** How long a key may outlive its TTL. */
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** The time of a log stops when a write has waited for so long. Else answers come more often than this. */
+    /** Log time pauses once a write has been pending this long. Responses normally arrive more often. */
     private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(90);
 
-    /** So often it is looked for when it has gone. */
+    /** The number of reads after the key has expired. */
     private static final int READS_AFTER_EXPIRY = 5;
 
     private final String key;
@@ -36,10 +36,10 @@ final class ExpiringKey {
     private int gone;
 
     /**
-     * Creates it.
+     * Starts tracking a key.
      *
-     * @param end when its write was answered
-     * @param life in nanoseconds
+     * @param end when its write was acknowledged
+     * @param life the TTL in nanoseconds
      */
     ExpiringKey(String key, long end, long life) {
         this.key = key;
@@ -49,9 +49,9 @@ final class ExpiringKey {
     }
 
     /**
-     * Judges an answer about it.
+     * Checks a read of the key.
      *
-     * @return whether it is still of interest
+     * @return whether the key should still be tracked
      */
     boolean seen(boolean isThere, long start, long end) {
         if (end - answered > SILENCE_NANOS) {
@@ -71,7 +71,7 @@ final class ExpiringKey {
         return gone < READS_AFTER_EXPIRY;
     }
 
-    /** Judges a list that was made after some keys were found gone. */
+    /** Checks that a listing contains no key that had already been seen as expired. */
     static void requireGone(Set<String> expired, Set<String> listed) {
         List<String> back = listed.stream().filter(expired::contains).toList();
         if (!back.isEmpty()) {
@@ -79,10 +79,10 @@ final class ExpiringKey {
         }
     }
 
-    /** Writes such keys, one after the other, and looks at them. */
+    /** Writes expiring keys one at a time and polls them. */
     static final class Writer implements ClientWorkload {
 
-        /** One call in so many writes a key, and then one in so many reads it. */
+        /** One call in {@code WRITTEN} writes a key; then one in {@code READ} reads it. */
         private static final int WRITTEN = 20;
 
         private static final int READ = 5;
@@ -94,11 +94,11 @@ final class ExpiringKey {
         private @Nullable ExpiringKey key;
 
         /**
-         * Creates it.
+         * Creates the workload.
          *
-         * @param prefix nobody else uses keys that begin like this
-         * @param expired hears of each key that was found gone
-         * @param lifeBegins from when a lifetime counts, given when its write was asked for
+         * @param prefix a key prefix that no other client uses
+         * @param expired notified of each key that is found expired
+         * @param lifeBegins maps the time of a write request to the start of its TTL
          */
         Writer(String prefix, Consumer<String> expired, LongUnaryOperator lifeBegins) {
             this.lifeBegins = lifeBegins;
@@ -115,7 +115,7 @@ final class ExpiringKey {
             if (random.nextInt(READ) > 0) {
                 return true;
             }
-            key = null; // unless it is still of interest
+            key = null; // restored if it should still be tracked
             ServerConnection server = random.nextBoolean() ? at.web() : at.redis();
             long start = System.nanoTime();
             Answer answer = server.call(server.get(now.key));

@@ -13,22 +13,22 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class FaultSwitches {
 
-    /** By how many milliseconds the clock is wrong. */
+    /** The clock offset in milliseconds. */
     public static final String CLOCK = "clock";
 
-    /** By how many thousandths the clock runs too fast; at -1,000 it stands still. */
+    /** How fast the clock gains, in thousandths. At -1,000 it stands still. */
     public static final String DRIFT = "drift";
 
-    /** Whether the disk says that it has forced something, and has not. */
+    /** Whether fsync reports success without syncing. */
     public static final String LYING_DISK = "lying-disk";
 
-    /** How many milliseconds a force takes. */
+    /** The duration of an fsync in milliseconds. */
     public static final String SLOW_DISK = "slow-disk";
 
-    /** Whether the disk fails when it is forced. */
+    /** Whether fsync fails. */
     public static final String FAILING_DISK = "failing-disk";
 
-    /** How many milliseconds it takes from another node to this one and back; see {@link NetworkLatency}. */
+    /** The round-trip time from a peer to this node in milliseconds; see {@link NetworkLatency}. */
     public static final String DISTANCE = "distance";
 
     /** Whether a snapshot is taken every few seconds. */
@@ -38,7 +38,7 @@ public final class FaultSwitches {
 
     private static final Path DIRECTORY = Path.of(System.getProperty("stave.crash.switches", "no-switches"));
 
-    /** A file is not read again for so long: a node asks its clock many times for each request. */
+    /** How long a file's value is cached. A node reads its clock many times per request. */
     private static final long GOOD_NANOS = 10_000_000;
 
     private record Reading(int number, long at) {}
@@ -50,7 +50,7 @@ public final class FaultSwitches {
 
     private FaultSwitches() {}
 
-    /** {@return what the clock says, which should say {@code millis}} */
+    /** {@return the skewed time for the true time {@code millis}} */
     public static long time(long millis) {
         int drift = number(DRIFT);
         long since = drift == 0 ? 0 : began == 0 ? millis : began;

@@ -40,7 +40,7 @@ public final class FullCluster {
 
     private FullCluster() {}
 
-    /** Arguments: a directory to mount the volume in. */
+    /** Takes one argument: the directory in which to mount the volume. */
     public static void main(String[] arguments) throws Exception {
         Volume made;
         try {
@@ -55,7 +55,7 @@ public final class FullCluster {
             try {
                 cluster.run(volume.path());
             } finally {
-                cluster.nodes.forEach(ClusterService::close); // or the volume stays mounted
+                cluster.nodes.forEach(ClusterService::close); // otherwise the volume stays mounted
             }
         } catch (Throwable e) {
             e.printStackTrace(System.out);
@@ -94,7 +94,7 @@ public final class FullCluster {
             try (ServerSocket free = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return free.getLocalPort();
             } catch (IOException e) {
-                // It is taken.
+                // The port is in use.
             }
         }
     }
@@ -120,7 +120,7 @@ public final class FullCluster {
         return written;
     }
 
-    /** Whether there was space for it. Nothing else may go wrong. */
+    /** Returns whether there was disk space for the command. Any other failure is an error. */
     private boolean isTaken(Command command) {
         try {
             run(0, command);

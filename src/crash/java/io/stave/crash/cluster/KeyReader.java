@@ -20,18 +20,18 @@ import org.jspecify.annotations.Nullable;
 /** Reads tracked keys through every available operation and records the results in their histories. */
 final class KeyReader {
 
-    /** What the header says of a lag is taken to be right to a quarter of a second. */
+    /** The tolerated error of the lag header. */
     private static final int LAG_DIFFERS_MILLIS = 250;
 
     private static final Pattern LISTED = Pattern.compile("\"key\":\"([^\"]*)\"");
 
-    /** What a key had, and its version; 0 if nobody has told it. */
+    /** A key's value and its version, which is 0 if it was not reported. */
     record Found(long value, long version) {}
 
     private final ClusterClients clients;
     private final String name;
 
-    /** Whether these are the reads after everything else. */
+    /** Whether these are the final reads. */
     private final boolean last;
 
     KeyReader(ClusterClients clients, String name, boolean last) {
@@ -40,7 +40,7 @@ final class KeyReader {
         this.last = last;
     }
 
-    /** The two keys that are written together, if a history is about such: of one slot, or of two. */
+    /** If the history is that of a pair, its two keys, which are in one slot or in two. */
     static List<String> halves(String key) {
         return key.contains("pair")
                 ? List.of("{" + key + "}a", "{" + key + "}b")
@@ -52,7 +52,7 @@ final class KeyReader {
         history.add(new Operation(kind, expected, value, start, System.nanoTime(), name + " at " + node, last));
     }
 
-    /** Reads a key, or both of two; returns null if that was refused. */
+    /** Reads a key or both keys of a pair. Returns null if the read was rejected. */
     @Nullable
     Found read(KeyHistory history, ServerConnection server, ServerConnection redis, int node) throws IOException {
         List<String> halves = halves(history.key());
@@ -76,7 +76,7 @@ final class KeyReader {
         return new Found(value, 0);
     }
 
-    /** Reads a key, which may be one of two. */
+    /** Reads a single key, which may be half of a pair. */
     @Nullable
     Found readOne(KeyHistory history, String key, ServerConnection server, int node) throws IOException {
         SlotVersions versions = clients.versions(history.key());
@@ -104,9 +104,9 @@ final class KeyReader {
     }
 
     /**
-     * Reads what the node has, which may be as old as it says.
+     * Reads the node's local data, which may be as stale as the node reports.
      *
-     * @param least a version of the key that the node has, or a later one; 0 if nobody has said so
+     * @param least the minimum version of the key that the node must have, or 0 if unknown
      */
     boolean readOld(KeyHistory history, ServerConnection web, int node, long least) throws IOException {
         List<String> halves = halves(history.key());
@@ -128,7 +128,7 @@ final class KeyReader {
         return !answer.isRefused();
     }
 
-    /** Reads over a connection that says {@code READONLY}: the value may be any that there was. */
+    /** Reads over a {@code READONLY} connection, which may return any past value. */
     boolean readOnly(KeyHistory history, ServerConnection redis, int node) throws IOException {
         Answer unused = redis.call("READONLY");
         Answer answer = redis.call("GET " + history.key());
@@ -138,7 +138,7 @@ final class KeyReader {
         return !redis.call("READWRITE").isRefused() && !answer.isRefused();
     }
 
-    /** Lists a few keys: each is there if it was so when the walk came by. */
+    /** Lists a few keys. Each must appear if it existed when the scan reached it. */
     boolean list(List<KeyHistory> histories, String prefix, Connections at, SplittableRandom random)
             throws IOException {
         long start = System.nanoTime();

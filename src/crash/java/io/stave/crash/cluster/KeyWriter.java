@@ -36,18 +36,18 @@ final class KeyWriter {
         this.reader = reader;
     }
 
-    /** Notes a write, and what was answered; returns whether the node goes on taking requests. */
+    /** Records a write and its response, and returns whether the node still accepts requests. */
     private boolean write(Kind kind, KeyHistory history, long expected, long value, int node, Call call)
             throws IOException {
         return write(kind, history, expected, value, node, System.nanoTime(), call);
     }
 
-    /** Likewise, for a write that may also depend on what the key had since an earlier start. */
+    /** Records a write that may also depend on the key's state since an earlier {@code start}. */
     private boolean write(Kind kind, KeyHistory history, long expected, long value, int node, long start, Call call)
             throws IOException {
         SlotVersions versions = clients.versions(history.key());
         long before = versions.highest();
-        // Others may see its value, and be judged, before this client is answered.
+        // Other clients may read this value, and be checked, before this client gets its response.
         Operation begun = new Operation(kind, expected, value, start, KeyHistory.NEVER, name + " at " + node, false);
         history.add(begun);
         Answer answer;
@@ -70,12 +70,12 @@ final class KeyWriter {
         return !answer.isRefused();
     }
 
-    /** What an answer says of a write; null if it was refused. */
+    /** Completes an operation from its response, or returns null if it was rejected. */
     static @Nullable Operation ended(Operation begun, Answer answer, long now) {
         if (answer.isUnknown()) {
             return begun.doubted(now);
         } else if (answer.isUnmet() || answer.isNothing()) {
-            // A write that needs the key has found that it is not there.
+            // A write that requires the key found it absent.
             Kind found = begun.kind() == Kind.CHANGE ? Kind.READ : Kind.MISMATCH;
             if (begun.kind() != Kind.CHANGE && begun.kind() != Kind.REPLACE) {
                 throw new AssertionError("a write without a condition was answered with " + answer);
@@ -92,7 +92,7 @@ final class KeyWriter {
         return write(Kind.ADD, history, 0, 0, at.node(), () -> at.redis().call("INCR " + history.key()));
     }
 
-    /** Writes two keys together, over the Redis protocol or HTTP, and there perhaps under a condition. */
+    /** Writes two keys atomically, over the Redis protocol or over HTTP, where it may be conditional. */
     boolean writeTogether(KeyHistory history, Connections at) throws IOException {
         List<String> halves = KeyReader.halves(history.key());
         long value = clients.nextValue();
@@ -144,7 +144,7 @@ final class KeyWriter {
         });
     }
 
-    /** Writes a key; one such write in a while waits for all nodes. */
+    /** Writes a key. Occasionally such a write waits for all nodes. */
     boolean put(KeyHistory history, Connections at, boolean atAll) throws IOException {
         long value = clients.nextValue();
         byte[] bytes = ScenarioValues.bytes(value);
@@ -163,7 +163,7 @@ final class KeyWriter {
         return goesOn && (everywhere[0] == 0 || reader.readOld(history, at.web(), at.node(), everywhere[0]));
     }
 
-    /** Writes a key with a name for the request, which is sent until it is answered, and must take effect once. */
+    /** Writes a key with an idempotency key, retrying until there is a response. It must take effect once. */
     boolean putOnce(KeyHistory history, int node, RepeatedRequests repeated) throws IOException {
         long value = clients.nextValue();
         byte[] bytes = ScenarioValues.bytes(value);
@@ -183,7 +183,7 @@ final class KeyWriter {
         });
     }
 
-    /** Writes or deletes a key if it is as expected. */
+    /** Conditionally writes or deletes a key. */
     boolean replace(KeyHistory history, Connections at) throws IOException {
         long value = clients.nextValue();
         byte[] bytes = ScenarioValues.bytes(value);
@@ -227,7 +227,7 @@ final class KeyWriter {
     private boolean replaceWatched(KeyHistory history, Connections at, long value, byte[] bytes) throws IOException {
         ServerConnection redis = at.redis();
         Found expected = reader.readOne(history, history.key(), redis, at.node());
-        long start = System.nanoTime(); // The key may be there only while this is answered.
+        long start = System.nanoTime(); // The key may exist only while this request is in flight.
         Answer watched = redis.call("WATCH " + history.key());
         Found now = expected == null || watched.isRefused()
                 ? null
@@ -236,7 +236,7 @@ final class KeyWriter {
             return false;
         }
         if (now.value() != expected.value()) {
-            // What is watched may be that there was no such key, which becomes true again.
+            // WATCH may have seen the key as absent, which can become true again.
             return !redis.call("UNWATCH").isRefused();
         }
         Request set = redis.put(history.key(), bytes, Long.MAX_VALUE, false);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LockWorkload implements ClientWorkload {
 
-    /** One call in so many tries to take the lock, and one in so many does something with it. */
+    /** One call in {@code TAKEN} tries to acquire the lock; one in {@code USED} uses it. */
     private static final int TAKEN = 40;
 
     private static final int USED = 10;
@@ -24,11 +24,11 @@ final class LockWorkload implements ClientWorkload {
     private static final int LIFE_SECONDS = 2;
     private static final long LIFE_NANOS = TimeUnit.SECONDS.toNanos(LIFE_SECONDS);
 
-    /** As libraries for Redis release a lock; nil if it is somebody else's. */
+    /** Releases a lock as Redis libraries do. Returns nil if another client holds it. */
     private static final String RELEASE =
             "if redis.call('get', KEYS[1]) == ARGV[1] then return redis.call('del', KEYS[1]) end";
 
-    /** The lock that this client has; the version is 0 if it was taken over the Redis protocol. */
+    /** The lock that this client holds. The version is 0 if it was acquired over the Redis protocol. */
     private record Held(String by, long version, long until) {}
 
     private final String key;
@@ -40,12 +40,12 @@ final class LockWorkload implements ClientWorkload {
     private @Nullable Held held;
 
     /**
-     * Creates it.
+     * Creates the workload.
      *
-     * @param key of the lock, with braces
-     * @param name of the client
-     * @param scripts whether the nodes run scripts
-     * @param lifeBegins from when a lifetime counts, given when its write was asked for
+     * @param key the lock's key, including a hash tag
+     * @param name the client's name
+     * @param scripts whether the nodes support scripts
+     * @param lifeBegins maps the time of a write request to the start of its TTL
      */
     LockWorkload(String key, LockHistory history, String name, boolean scripts, LongUnaryOperator lifeBegins) {
         this.lifeBegins = lifeBegins;
@@ -109,7 +109,7 @@ final class LockWorkload implements ClientWorkload {
         return !answer.isRefused();
     }
 
-    /** Writes something only if the lock is still there. */
+    /** Performs a write that is conditional on still holding the lock. */
     private boolean write(ServerConnection web, Held now) throws IOException {
         long start = System.nanoTime();
         Answer answer = web.call(Request.batch("{\"op\":\"check\",\"key\":\"" + key + "\",\"if\":" + now.version

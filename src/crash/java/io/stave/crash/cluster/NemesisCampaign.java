@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class NemesisCampaign {
 
-    /** A bug that shows in no trial within this time counts as not found. */
+    /** A bug that no scenario exposes within this time counts as not found. */
     private static final int MINUTES_FOR_BUG = 90;
 
     private static final int MINUTES_TO_SHORTEN = 20;
@@ -68,7 +68,7 @@ class NemesisCampaign {
                 && !assertDoesNotThrow(() -> play(part.toString())).isEmpty());
     }
 
-    /** Procedures and the shards that a cluster begins with: with several, replicas move. */
+    /** The procedures and initial shard counts to test. With several shards, replicas move. */
     static List<String> procedures() {
         return List.of(
                 "procedures=FOUND,JOIN,REMOVE,REPLACE,RESTART,PUT_BACK,RECOVER",
@@ -88,7 +88,7 @@ class NemesisCampaign {
         assertEquals("", run(ProcedureScenario.class, false, minutes, "procedures=UPGRADE", "release=" + release));
     }
 
-    /** Those that no simulation finds, or all whose names contain {@code -Dstave.crash.bug=}. */
+    /** The bugs that no simulation finds, or all whose names contain {@code -Dstave.crash.bug=}. */
     static List<String> bugs() {
         String chosen = System.getProperty("stave.crash.bug");
         return chosen == null
@@ -98,7 +98,7 @@ class NemesisCampaign {
                         .toList();
     }
 
-    /** Bugs that somebody chose who did not know the schedules. */
+    /** The bugs were chosen without knowledge of the schedules. */
     @ParameterizedTest
     @MethodSource("bugs")
     void aSeededBugIsFound(String bug, @TempDir Path classes) throws Exception {
@@ -110,7 +110,7 @@ class NemesisCampaign {
         assertTrue(isFound, bug);
     }
 
-    /** A trial also fails on a machine that is too busy, so it has to pass for as long without the bug. */
+    /** A scenario also fails on an overloaded machine, so it must pass for equally long without the bug. */
     private boolean finds(Class<?> trial, Path bug, String... settings) throws Exception {
         List<String> seeded = new ArrayList<>(List.of(settings));
         seeded.add("release=" + bug + File.pathSeparator + System.getProperty("java.class.path"));

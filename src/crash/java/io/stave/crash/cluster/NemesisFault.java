@@ -36,7 +36,7 @@ enum NemesisFault {
             cluster.node(node).resume();
         }
     },
-    /** Loses what one node sends to another, but not what that one answers. */
+    /** Drops the packets from one node to another, but not those in the opposite direction. */
     CUT(6) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
@@ -49,14 +49,14 @@ enum NemesisFault {
             cluster.isolate(node);
         }
     },
-    /** Two nodes reach each other, and no third one. */
+    /** Partitions two nodes from all others. */
     SPLIT(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
             cluster.isolate(node, cluster.operator.other(node, amount));
         }
     },
-    /** The node is cut off three times, for a moment. */
+    /** Briefly partitions the node three times. */
     FLAP(1) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
@@ -93,7 +93,7 @@ enum NemesisFault {
                     cluster.members().stream().mapToInt(member -> member).toArray());
         }
     },
-    /** The clock of a node is ahead or behind from now on, by a little or by hours. */
+    /** Steps a node's clock forward or back, by a little or by hours. */
     CLOCK(5) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
@@ -101,7 +101,7 @@ enum NemesisFault {
                     node, FaultSwitches.CLOCK, amount % 2 == 0 ? amount % 2_000 - 1_000 : amount * 10L - 5_000_000);
         }
     },
-    /** It stands still, or runs up to twice as fast as it should. */
+    /** A node's clock stands still or runs at up to twice the normal speed. */
     CLOCK_DRIFTS(3) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
@@ -127,8 +127,8 @@ enum NemesisFault {
         }
     },
     /**
-     * The disk fails twice, and the node has some seconds to come back in between. Its log tells both: whether it is
-     * ready depends on other faults too.
+     * The disk fails twice, with a few seconds for the node to recover in between. Both transitions are read from its
+     * log, because readiness also depends on other faults.
      */
     FLAKY_DISK(2) {
         private static final String OUT = "takes no part in the cluster for now";
@@ -153,8 +153,8 @@ enum NemesisFault {
         }
     },
     /**
-     * Forces are left out for a moment, and then the power is cut. The node comes back when the others have gone on
-     * without it: no protocol keeps a write that all who are up have forgotten or never had.
+     * Fsyncs are skipped briefly, and then the power is cut. The node returns only after its peers have made progress
+     * without it: no protocol can keep a write that every live node has lost or never had.
      */
     LYING_DISK(1) {
         @Override
@@ -169,7 +169,7 @@ enum NemesisFault {
             }
         }
     },
-    /** A bit of a value changes on the disk, and somebody reads the value. */
+    /** A bit of a value flips on disk, and a client reads the value. */
     ROT(1) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
@@ -187,7 +187,7 @@ enum NemesisFault {
             cluster.node(node).empty();
         }
     },
-    /** The node loses all that it has, and joins again. */
+    /** The node loses all its data and rejoins. */
     WIPE(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
@@ -198,7 +198,7 @@ enum NemesisFault {
             }
         }
     },
-    /** The disk of the node is as it was when this round or an earlier one began. */
+    /** The node's disk is rolled back to the start of this round or an earlier one. */
     OLD_COPY(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
@@ -209,7 +209,7 @@ enum NemesisFault {
             }
         }
     },
-    /** With the release that is tested, if it ran an earlier one. */
+    /** Restarts the node, upgrading it if it ran an earlier release. */
     RESTART(3) {
         @Override
         void make(TestCluster cluster, int node, int amount) {
@@ -266,7 +266,7 @@ enum NemesisFault {
             cluster.tokens.delete(node, amount);
         }
     },
-    /** All nodes cut their logs often from now on, as under a heavy load: who is away for a moment needs a snapshot. */
+    /** All nodes truncate their logs often, as under heavy load, so that even a brief outage requires a snapshot. */
     SNAPSHOTS(3) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
@@ -287,7 +287,7 @@ enum NemesisFault {
             cluster.loseAnswers();
         }
     },
-    /** All is healed but one node, which stays away: the others have to do without it. */
+    /** Heals everything except one node. The cluster must make progress without it. */
     GO_ON_WITHOUT(0) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
@@ -299,7 +299,7 @@ enum NemesisFault {
             cluster.probes.awaitDelivery(other -> other == away);
         }
     },
-    /** All is healed, and a link of the leader is cut, in one direction or both: all nodes have to do without it. */
+    /** Heals everything and cuts one of the leader's links, one way or both. All nodes must keep serving. */
     GO_AROUND(0) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
@@ -316,14 +316,14 @@ enum NemesisFault {
         }
     },
     /**
-     * All is healed, and two nodes are in trouble. Of three one stays away, and so does one that joins meanwhile. Of
-     * more, two are cut off until they take writes by themselves, and one of them stays away.
+     * Heals everything and then disrupts two nodes. With three nodes, one stays down, as does one that joins in the
+     * meantime. With more, two are partitioned until they accept hand-offs, and one of them stays down.
      */
     GO_ON_AFTER_TWO(0) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
             heal(cluster, node, amount);
-            // The node may have left by now. The fault, the first node and the second each take their own digits.
+            // The node may have left by now. The fault and the two nodes each use different digits of the amount.
             int first = cluster.operator.other(TestCluster.NO_NODE, amount / 3);
             int size = cluster.members().size();
             if (size > TestCluster.NODES) {
@@ -334,7 +334,7 @@ enum NemesisFault {
                 GO_ON_WITHOUT.make(cluster, first, amount);
                 int newcomer = cluster.operator.spare();
                 cluster.add(newcomer);
-                // With shards it is not ready, for that would say that another node may be stopped.
+                // With shards it does not report ready, because that would signal that another node may be stopped.
                 cluster.await(() -> {
                     cluster.startAgain(newcomer);
                     return cluster.node(newcomer).isMember();
@@ -348,12 +348,12 @@ enum NemesisFault {
     /** A round ends with one of these. */
     static final List<NemesisFault> ENDINGS = List.of(GO_ON_WITHOUT, GO_ON_WITHOUT, GO_AROUND, GO_ON_AFTER_TWO);
 
-    /** Each round has these, so that something goes on. */
+    /** Every round includes these, so that the cluster can make progress. */
     static final Set<NemesisFault> REPAIRS = EnumSet.of(START, RESUME, HEAL_NETWORK, CLOCK_IS_RIGHT, DISK_IS_WELL);
 
     /**
-     * What may happen during an upgrade. The first release does not survive wrong clocks, links that are cut one way,
-     * disks that forget, or a newcomer that fails, and would be all that a run finds.
+     * The faults allowed during an upgrade. The first release does not survive clock errors, one-way partitions, disks
+     * that lose data or a failing new node, and those failures would mask all others.
      */
     static final Set<NemesisFault> DURING_UPGRADES = EnumSet.of(
             KILL,
@@ -373,14 +373,14 @@ enum NemesisFault {
             BACKUP,
             LOSE_ANSWERS);
 
-    /** How often it is drawn, beside the others; 0 for those with which a round ends. */
+    /** The relative probability of being drawn; 0 for faults that end a round. */
     final int weight;
 
     NemesisFault(int weight) {
         this.weight = weight;
     }
 
-    /** A value of {@link FaultSwitches#DRIFT} for any amount: with every second one the clock stands still. */
+    /** Maps any amount to a value of {@link FaultSwitches#DRIFT}. Even amounts stop the clock. */
     static int drift(int amount) {
         return amount % 2 == 0 ? -1_000 : amount % 2_000 - 1_000;
     }
@@ -392,7 +392,7 @@ enum NemesisFault {
         cluster.heal(cluster.probes::allShowWitness);
     }
 
-    /** Waits for something that other faults may prevent. */
+    /** Waits a limited time for a condition that other faults may prevent. */
     private static void within(int seconds, BooleanSupplier condition) throws InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         while (System.nanoTime() - end < 0 && !condition.getAsBoolean()) {
@@ -400,6 +400,6 @@ enum NemesisFault {
         }
     }
 
-    /** Does it. What cannot be done now is left out. */
+    /** Injects the fault, skipping whatever is not possible right now. */
     abstract void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException;
 }

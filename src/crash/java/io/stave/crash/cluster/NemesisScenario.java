@@ -17,12 +17,12 @@ import java.util.concurrent.TimeUnit;
  */
 public final class NemesisScenario {
 
-    /** Printed before a schedule that has found something. */
+    /** Printed before a schedule that found a violation. */
     static final String FOUND = "FOUND BY ";
 
     private static final int LENGTH = 30;
 
-    /** Then another one is founded: shards and upgrades cannot be undone. */
+    /** After this many rounds a new cluster is created, because splits and upgrades cannot be undone. */
     private static final int ROUNDS_OF_A_CLUSTER = 8;
 
     /** By then nearly all nodes are upgraded. */
@@ -34,7 +34,7 @@ public final class NemesisScenario {
     private final Map<NodeEvent, Integer> deeds = new EnumMap<>(NodeEvent.class);
     private final long end;
 
-    /** What has happened to the present cluster. */
+    /** The faults applied to the current cluster so far. */
     private Schedule schedule;
 
     private int clusters;
@@ -50,8 +50,8 @@ public final class NemesisScenario {
     }
 
     /**
-     * Arguments, each as {@code name=value}: {@code directory}, {@code seed}, {@code minutes}, perhaps one
-     * {@code schedule} to be played, and {@code release}, the class path that the nodes run, if it is another one.
+     * Runs the scenario. Arguments have the form {@code name=value}: {@code directory}, {@code seed}, {@code minutes},
+     * and optionally a {@code schedule} to replay and {@code release}, an alternative class path for the nodes.
      */
     public static void main(String[] arguments) {
         int exit = 1;
@@ -104,7 +104,7 @@ public final class NemesisScenario {
 
     private boolean playRandom(CheckedCluster judged, SplittableRandom random)
             throws IOException, InterruptedException {
-        // Shards stay, so nearly all rounds would have them.
+        // Splits are permanent, so otherwise nearly all rounds would have shards.
         boolean mayDivide = clusters++ % 2 == 1;
         do {
             schedule = schedule.withRound(random.split(), LENGTH, mayDivide, upgrades);
@@ -116,7 +116,7 @@ public final class NemesisScenario {
         return true;
     }
 
-    /** Returns whether nothing was wrong. */
+    /** Returns whether no violation was found. */
     private boolean play(CheckedCluster judged, Schedule round) throws IOException, InterruptedException {
         System.out.println(round);
         round.play(judged.cluster, judged.clients);
@@ -124,7 +124,7 @@ public final class NemesisScenario {
         return judged.judge();
     }
 
-    /** Faults may prevent the backups of a schedule, but nothing excuses a healed cluster. */
+    /** Faults may prevent a schedule's backups, but a healed cluster must complete one. */
     private static void backUp(TestCluster cluster) throws IOException, InterruptedException {
         long begun = System.nanoTime();
         int before = backups(cluster);

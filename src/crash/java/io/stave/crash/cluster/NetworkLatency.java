@@ -20,7 +20,7 @@ public final class NetworkLatency {
 
     private NetworkLatency() {}
 
-    /** {@return whether an answer is sent later, and so not now} */
+    /** {@return whether the response is delayed, and so must not be sent now} */
     public static boolean sendsLater(RpcContext request, Object answer) {
         int millis = FaultSwitches.number(FaultSwitches.DISTANCE);
         if (millis == 0 || Thread.currentThread().getName().equals(THREAD)) {

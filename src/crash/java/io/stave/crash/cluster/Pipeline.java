@@ -10,13 +10,13 @@ import java.util.SplittableRandom;
 /** A workload that pipelines several commands. Each read must see the writes before it and none after it. */
 final class Pipeline implements ClientWorkload {
 
-    /** One call in so many sends them. */
+    /** One call in this many sends a pipeline. */
     private static final int SENT = 100;
 
     private final String key;
     private int count;
 
-    /** Creates it; nobody else uses the key. */
+    /** No other client may use the key. */
     Pipeline(String key) {
         this.key = key;
     }
@@ -39,9 +39,9 @@ final class Pipeline implements ClientWorkload {
         return answers.stream().noneMatch(Answer::isRefused);
     }
 
-    /** Judges the answers to: set the first value, get, set the second, get, delete, get. */
+    /** Checks the replies to: set the first value, get, set the second, get, delete, get. */
     static void judge(List<Answer> answers, String first, String second) {
-        if (answers.stream().allMatch(Answer::isDone)) { // else nobody knows what was there
+        if (answers.stream().allMatch(Answer::isDone)) { // otherwise the key's state is unknown
             List<String> read = List.of(
                     answers.get(1).text(), answers.get(3).text(), answers.get(5).text());
             if (!read.equals(List.of(first, second, ""))) {

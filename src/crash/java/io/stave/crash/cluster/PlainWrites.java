@@ -28,17 +28,17 @@ import java.util.stream.Collectors;
  */
 final class PlainWrites {
 
-    /** What has to come of a key. */
+    /** The expected state of a key. */
     enum Fate {
         THERE,
         ABSENT,
-        /** It is there when a leader has applied it. */
+        /** Present once a leader has applied the hand-off. */
         SOON_THERE,
         SOON_ABSENT,
-        /** Nobody was told. */
+        /** The client got no response. */
         UNKNOWN;
 
-        /** Whether it is so already, or cannot be told. */
+        /** Whether the observed state matches, or the expected state is unknown. */
         boolean holds(boolean isThere) {
             return this == UNKNOWN || isThere == (this == THERE || this == SOON_THERE);
         }
@@ -48,7 +48,7 @@ final class PlainWrites {
         }
     }
 
-    /** Sends a request to other nodes until it is answered. */
+    /** Retries a request on other nodes until it gets a response. */
     interface OtherNodes {
         Answer insist(Request request) throws IOException;
     }
@@ -57,10 +57,10 @@ final class PlainWrites {
 
     private static final String LATER = "later";
 
-    /** By more than this, writes at two nodes are one before the other: their clocks agree to less. */
+    /** Writes on two nodes are ordered if they are further apart than this, which exceeds the clock skew. */
     private static final long LATER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Pages of a list begin short and double, so that cursors are used however few keys there are. */
+    /** List pages start small and double, so that cursors are exercised even with few keys. */
     private static final int FIRST_PAGE = 8;
 
     private static final int MAX_PAGE_SIZE = 10_000;
@@ -72,16 +72,16 @@ final class PlainWrites {
 
     private final AtomicLong count = new AtomicLong();
 
-    /** By key; the last writes have the highest numbers. */
+    /** By key. Later writes have higher key numbers. */
     private final Map<String, Fate> fates = new ConcurrentHashMap<>();
 
-    /** Keys that have {@link #LATER} now, and whether the earlier write has to be listed as refused. */
+    /** Keys that now hold {@link #LATER}, and whether the earlier write must be listed as rejected. */
     private final Map<String, Boolean> overtaken = new ConcurrentHashMap<>();
 
     private final AtomicLong handedOff = new AtomicLong();
     private final AtomicLong listed = new AtomicLong();
 
-    /** The node that was asked, by key. */
+    /** The node that received the write of each key. */
     private final Map<String, Integer> takers = new ConcurrentHashMap<>();
 
     /** How often each node has lost its disk. */
@@ -90,7 +90,7 @@ final class PlainWrites {
     /** The last key at the last {@link #turn}. */
     private String checked = "";
 
-    /** Writes a key at a node, or deletes one; returns whether the node goes on taking requests. */
+    /** Writes or deletes a key on a node, and returns whether the node still accepts requests. */
     boolean write(ServerConnection web, int node, boolean deletes, OtherNodes elsewhere) throws IOException {
         String key = key(count.incrementAndGet());
         takers.put(key, node);
@@ -104,7 +104,7 @@ final class PlainWrites {
         long lossesBefore = losses.get(node);
         Answer answer = web.call(Request.http(deletes ? "DELETE" : "PUT", key, deletes ? "" : "value", ONE));
         Fate fate = fate(answer, deletes);
-        synchronized (this) { // The disk may have been lost before this client came to read its answer.
+        synchronized (this) { // The disk may have been lost before this client read its response.
             fates.put(key, fate.mayWait() && losses.get(node) != lossesBefore ? Fate.UNKNOWN : fate);
         }
         if (answer.isHandedOff()) {
@@ -122,7 +122,7 @@ final class PlainWrites {
 
     private void overtake(String key, int node, OtherNodes elsewhere, long lossesBefore) throws IOException {
         LockSupport.parkNanos(LATER_NANOS);
-        // Only a key that is still absent shows that the earlier write has not got through, by a copy of it perhaps.
+        // Only a key that is still absent proves that the earlier write has not arrived, possibly through a copy.
         boolean isFirst = handedOff.get() % 4 == 0
                 && !elsewhere
                         .insist(Request.http("PUT", key, LATER, "If-None-Match: *"))
@@ -133,7 +133,7 @@ final class PlainWrites {
             Answer unused = elsewhere.insist(Request.http("PUT", key, LATER));
         }
         synchronized (this) {
-            overtaken.put(key, isFirst && losses.get(node) == lossesBefore); // else it may have gone with a disk
+            overtaken.put(key, isFirst && losses.get(node) == lossesBefore); // or it may be lost with a disk
         }
     }
 
@@ -147,10 +147,10 @@ final class PlainWrites {
     }
 
     /**
-     * Lists them at a node, and waits for those that were handed off.
+     * Lists the keys on a node, waiting for hand-offs to be delivered.
      *
-     * @param refusals asks the nodes for which keys they list a write that came too late
-     * @throws AssertionError if one is not as its client was told
+     * @param refusals asks the nodes for which keys they list a superseded hand-off
+     * @throws AssertionError if a key contradicts the response that its client got
      */
     void check(ServerConnection web, Supplier<Predicate<String>> refusals, long patienceNanos)
             throws IOException, InterruptedException {
@@ -168,18 +168,18 @@ final class PlainWrites {
         }
     }
 
-    /** The writes that have not had their effect, except for hand-offs that are listed under their own key. */
+    /** The writes that have not taken effect, except for hand-offs that are listed under their own key. */
     static Map<String, Fate> wrong(Map<String, Fate> told, Set<String> found, Supplier<Predicate<String>> refusals) {
         Map<String, Fate> wrong = new TreeMap<>(told);
         wrong.keySet().removeIf(key -> told.get(key).holds(found.contains(key)));
-        if (!wrong.isEmpty()) { // One that was taken by a wrong clock may come too late as well.
+        if (!wrong.isEmpty()) { // A hand-off timestamped by a wrong clock may also be superseded.
             Predicate<String> isListed = refusals.get();
             wrong.keySet().removeIf(key -> told.get(key).mayWait() && isListed.test(key));
         }
         return wrong;
     }
 
-    /** The keys whose earlier write has to be listed as refused, and is not. */
+    /** The keys whose earlier write should be listed as rejected but is not. */
     static Set<String> unlisted(Map<String, Boolean> overtaken, Supplier<Predicate<String>> refusals) {
         Set<String> keys = new TreeSet<>(overtaken.keySet());
         keys.removeIf(key -> !overtaken.get(key));
@@ -208,7 +208,7 @@ final class PlainWrites {
         }
     }
 
-    /** A node loses its disk, and with it what it has taken alone. */
+    /** Records that a node has lost its disk, including its hand-offs. */
     synchronized void loseHandedOff(int node) {
         losses.incrementAndGet(node);
         Predicate<String> isItsOwn = key -> takers.getOrDefault(key, node) == node;
@@ -223,13 +223,13 @@ final class PlainWrites {
                 .collect(Collectors.toSet());
     }
 
-    /** For the reader: how many writes were handed off, and how many of them had to give way. */
+    /** Summarizes how many writes were handed off and how many of them were superseded. */
     @Override
     public String toString() {
         return handedOff + " writes at 'one' were handed off, and " + listed + " of them came too late";
     }
 
-    /** Forgets those from before the last call, which were checked since. */
+    /** Forgets the keys written before the previous call, which have been checked since. */
     void turn() {
         String before = checked;
         checked = key(count.get());
@@ -242,7 +242,7 @@ final class PlainWrites {
         return PREFIX + String.format("%09d", number);
     }
 
-    /** The keys that begin with something, page by page. */
+    /** Lists the keys with a prefix, page by page. */
     static Set<String> list(ServerConnection web, String prefix) throws IOException {
         NavigableSet<String> found = new TreeSet<>();
         String cursor = "";
@@ -261,7 +261,7 @@ final class PlainWrites {
         }
     }
 
-    /** Adds the keys of a page to those of the earlier pages: they come in order and once, whatever their shards. */
+    /** Adds a page's keys, checking that they are sorted and unique across pages and shards. */
     static void addPage(Answer page, NavigableSet<String> found) {
         Matcher keys = KEY.matcher(page.text());
         while (keys.find()) {

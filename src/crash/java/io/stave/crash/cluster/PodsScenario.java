@@ -44,7 +44,7 @@ public final class PodsScenario {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final int ADDRESSES = 16;
 
-    /** A pod: its address is that of a namespace, and its disk outlasts it. */
+    /** A pod. It has the address of a network namespace, and its disk outlives it. */
     private static final class Pod {
         final Path volume;
         int place;
@@ -88,7 +88,7 @@ public final class PodsScenario {
         }
     }
 
-    /** Ends with 0 if all was as it should be. */
+    /** Exits with 0 on success. */
     public static void main(String[] arguments) {
         int exit = 1;
         try {
@@ -121,7 +121,7 @@ public final class PodsScenario {
         awaitReady(1);
         require("two", 1);
 
-        // The one that has founded the cluster: it must not found another one.
+        // The node that bootstrapped the cluster must not bootstrap a second one.
         stop(0);
         empty(0);
         start(0);
@@ -144,7 +144,7 @@ public final class PodsScenario {
         require("one", 0, 1, 2);
     }
 
-    /** Has the first node found a cluster with the data it has, and the others join. */
+    /** Bootstraps a cluster from the first node's data and joins the others. */
     private void found() throws Exception {
         secret("found");
         start(0, 1, 2);
@@ -162,7 +162,7 @@ public final class PodsScenario {
         Files.writeString(directory.resolve("join/join"), text);
     }
 
-    /** What the container runs, with the directories of this trial in the place of its volumes. */
+    /** The container's command, with this scenario's directories substituted for its volumes. */
     private ProcessBuilder in(int pod, List<String> command) throws IOException {
         String text = Files.readString(MANIFESTS.resolve(manifest))
                 .replace("/var/lib/stave", pods.get(pod).volume.toString())
@@ -204,7 +204,7 @@ public final class PodsScenario {
         return found;
     }
 
-    /** What {@code kubectl exec} does; without a command, what the container runs. */
+    /** Emulates {@code kubectl exec}. Without a command, runs the container's own. */
     private String execute(int pod, String... command) throws IOException, InterruptedException {
         Process process = in(pod, List.of(command)).start();
         String said = new String(process.getInputStream().readAllBytes(), UTF_8);
@@ -214,7 +214,7 @@ public final class PodsScenario {
         return said;
     }
 
-    /** At addresses that no pod had before. */
+    /** Starts pods at previously unused addresses. */
     private void start(int... which) throws IOException {
         for (int pod : which) {
             pods.get(pod).place = places++;
@@ -244,7 +244,7 @@ public final class PodsScenario {
         }
     }
 
-    /** Has names lead to pods: that of each node, and {@code stave} to one that is ready. */
+    /** Updates the hosts file: one name per node, and {@code stave} for a ready pod. */
     private void lead() throws IOException {
         StringBuilder hosts = new StringBuilder("127.0.0.1 localhost\n");
         for (int i = 0; i < pods.size(); i++) {
@@ -254,7 +254,7 @@ public final class PodsScenario {
                 hosts.append(address + " stave\n");
             }
         }
-        // In its place, for it is mounted.
+        // Write in place, because the file is mounted.
         Files.writeString(directory.resolve("hosts"), hosts);
     }
 
@@ -316,7 +316,7 @@ public final class PodsScenario {
         return connection;
     }
 
-    /** Asks servers how they are, whatever certificate they have. */
+    /** Accepts any server certificate, as the kubelet's probes do. */
     private static final class Kubelet implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String kind) {
@@ -325,7 +325,7 @@ public final class PodsScenario {
 
         @Override
         public void checkServerTrusted(X509Certificate[] chain, String kind) {
-            // All are good.
+            // Trust all.
         }
 
         @Override

@@ -24,20 +24,20 @@ import java.util.stream.IntStream;
  */
 final class Probes {
 
-    /** Enough for some of them to lie in each shard. */
+    /** Enough to cover every shard. */
     private static final int KEYS = 16;
 
     private static final int TIMEOUT_MILLIS = 2_000;
 
-    /** A node names no more of the writes that came too late. */
+    /** The maximum number of superseded hand-offs that a node lists. */
     private static final int MAX_LISTED = 1_000;
 
-    /** A value that is written once, and that disks may damage. */
+    /** A value that is written once and may be corrupted on disk. */
     private static final String WITNESS = "witness";
 
     static final byte[] WITNESS_VALUE = "what no disk may change unnoticed".getBytes(StandardCharsets.US_ASCII);
 
-    /** In the status of a node, which names itself before the others. */
+    /** Matches a node's own entry, which comes first in its status. */
     private static final Pattern NOTHING_WAITS = Pattern.compile("\"cluster\":\\[\\{[^}]*\"hand_offs\":0");
 
     private static final Answer NONE = new Answer(503, null);
@@ -52,7 +52,7 @@ final class Probes {
         this.cluster = cluster;
     }
 
-    /** What a node answers to somebody with a token; a refusal if it does not. */
+    /** Sends a request with a token. Returns a rejection if the node does not respond. */
     Answer ask(int node, String token, Request request) {
         try (ServerConnection web = new ServerConnection(cluster.http().get(node), true, TIMEOUT_MILLIS)) {
             return web.logIn(token).call(request);
@@ -65,13 +65,13 @@ final class Probes {
         return ask(node, cluster.token(), request);
     }
 
-    /** Waits until each member but some has written and read in all shards. Who joins, has left or is lost need not. */
+    /** Waits until each member has written and read in all shards, except excused, joining, removed and lost ones. */
     void awaitService(IntPredicate excused) throws InterruptedException {
         Set<Integer> done = new HashSet<>();
         awaitEach(excused, node -> done.contains(node) || serves(node) && done.add(node));
     }
 
-    /** Waits until none of them keeps a write at {@code one} that a leader has yet to get. */
+    /** Waits until none of those members has an undelivered write at {@code one}. */
     void awaitDelivery(IntPredicate excused) throws InterruptedException {
         Request status = new Request("GET /api/v1/status HTTP/1.1\r\nHost: localhost\r\n\r\n");
         awaitEach(
@@ -94,7 +94,7 @@ final class Probes {
                 && answersAll(node, key -> Request.http("GET", key, ""));
     }
 
-    /** Asks about all keys at once, so that it takes no longer than a client would wait. */
+    /** Requests all keys concurrently, so that it takes no longer than a client would wait. */
     private boolean answersAll(int node, Function<String, Request> request) {
         List<CompletableFuture<Answer>> answers = IntStream.range(0, KEYS)
                 .mapToObj(key -> CompletableFuture.supplyAsync(
@@ -107,12 +107,12 @@ final class Probes {
                 == KEYS;
     }
 
-    /** Whether a node takes a write of a key by itself, for it reaches no leader. */
+    /** Whether a node accepts a write as a hand-off because it cannot reach a leader. */
     boolean handsOff(int node, String key) {
         return ask(node, Request.http("PUT", key, "value", PlainWrites.ONE)).isHandedOff();
     }
 
-    /** The keys for which the members that answer list a write that came too late; any key if a list is cut short. */
+    /** The keys for which reachable members list a superseded hand-off; all keys if a list is truncated. */
     Predicate<String> refusedHandOffs() {
         Set<String> keys = new HashSet<>();
         try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
@@ -124,12 +124,12 @@ final class Probes {
                 items.forEach(item -> keys.add(new String(item.write().key().bytes(), StandardCharsets.UTF_8)));
             }
         } catch (IOException | ServiceException e) {
-            // Whoever misses a key asks again.
+            // The caller retries if a key is missing.
         }
         return keys::contains;
     }
 
-    /** Waits until all replicas have what was written so far. */
+    /** Waits until all replicas have all writes so far. */
     void awaitEqual() throws InterruptedException {
         cluster.await(() -> answersAll(
                 cluster.members().first(), key -> Request.http("PUT", key, "value", "X-Consistency-Level: all")));
@@ -141,14 +141,14 @@ final class Probes {
         witnesses = Set.of(WITNESS);
     }
 
-    /** The key of the witness, if that was written. */
+    /** The witness key, if it was written. */
     Set<String> witnesses() {
         return witnesses;
     }
 
     /**
-     * Judges a node that was founded with a backup: it has the same keys and versions as the first one that was, which
-     * nothing has disturbed, and its own versions are higher. Returns whether it has answered.
+     * Checks a node that was bootstrapped from a backup. It must have the same keys and versions as the first,
+     * undisturbed restore, and assign higher versions. Returns whether the node responded.
      */
     boolean hasRestored(int node) {
         Answer list =
@@ -176,14 +176,14 @@ final class Probes {
         return cluster.members().stream().allMatch(this::showsWitness);
     }
 
-    /** Whether a node shows the witness from its own disk; it may refuse, but not show anything else. */
+    /** Whether a node returns the witness from its own disk. It may fail the read but not return another value. */
     boolean showsWitness(int node) {
         Answer answer;
         try {
             answer = ask(node, Request.http("GET", WITNESS, "", PlainWrites.ONE));
         } catch (AssertionError e) {
             if (node == cluster.spoilt() || String.valueOf(e.getMessage()).contains("DAMAGED")) {
-                return false; // also at a node that has asked the spoilt one
+                return false; // also on a node that forwarded to the damaged one
             }
             throw e;
         }

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
 
 /** The operator procedures. Each must succeed when retried after an interruption. */
 enum Procedure {
-    /** Another cluster begins, with the data of a backup or none. */
+    /** Bootstraps another cluster, either empty or from a backup. */
     FOUND("create", "restore") {
         private static final int WRITES_IN_BACKUP = 50;
 
@@ -55,7 +55,7 @@ enum Procedure {
             });
         }
     },
-    /** The old node runs, or is lost before. */
+    /** The old node is either running or already lost. */
     REPLACE("replace") {
         @Override
         Run begin(TestCluster cluster, SplittableRandom random) throws InterruptedException {
@@ -69,7 +69,7 @@ enum Procedure {
             return new Run(node, isLost ? old : NO_NODE, () -> cluster.operator.replace(old, node));
         }
     },
-    /** Two shards more, one right after the other. */
+    /** Two splits in quick succession. */
     DIVIDE("shards") {
         private static final int MOST = 8;
 
@@ -84,7 +84,7 @@ enum Procedure {
             return new Run(cluster.leader(), NO_NODE, () -> cluster.operator.divide(count));
         }
     },
-    /** The node that leads stops as it is asked to, for which it hands over the lead, and comes back. */
+    /** The leader shuts down gracefully, transferring leadership, and restarts. */
     RESTART {
         @Override
         Run begin(TestCluster cluster, SplittableRandom random) throws InterruptedException {
@@ -92,7 +92,7 @@ enum Procedure {
             return new Run(node, node, () -> cluster.operator.restart(node));
         }
     },
-    /** The last node with an earlier release gets the tested one, and so all may use what is new. */
+    /** Upgrades the last node on an earlier release, which enables the new features. */
     UPGRADE {
         @Override
         boolean isPossible(TestCluster cluster) {
@@ -111,7 +111,7 @@ enum Procedure {
             return new Run(last, last, () -> cluster.operator.restart(last));
         }
     },
-    /** A node starts with an older copy of its directory, and joins again by itself. */
+    /** A node starts from an older copy of its directory and rejoins automatically. */
     PUT_BACK {
         @Override
         Run begin(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -123,7 +123,7 @@ enum Procedure {
             return new Run(node, node, () -> cluster.operator.rejoin(node));
         }
     },
-    /** All nodes are lost but the one that leads; the cluster goes on with that one, and new ones join. */
+    /** All nodes but the leader are lost. The cluster is recovered from it, and new nodes join. */
     RECOVER("recover") {
         @Override
         Run begin(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
@@ -143,27 +143,27 @@ enum Procedure {
         }
     };
 
-    /** The commands of {@code stave cluster} and {@code stave backup} that it stands for. */
+    /** The {@code stave cluster} and {@code stave backup} commands that the procedure covers. */
     final List<String> commands;
 
     Procedure(String... commands) {
         this.commands = List.of(commands);
     }
 
-    /** Something to be done, and again if it fails. */
+    /** An action that is retried if it fails. */
     interface Action {
         void run() throws IOException, InterruptedException;
     }
 
     /**
-     * A procedure that is about to begin.
+     * A procedure that is about to start.
      *
-     * @param subject the node that it is about
-     * @param absent a voter that is away meanwhile, or without its data; {@link TestCluster#NO_NODE} if none is
+     * @param subject the node that it operates on
+     * @param absent a voter that is down or without its data during it, or {@link TestCluster#NO_NODE}
      */
     record Run(int subject, int absent, Action action) {
 
-        /** Does it, as often as it takes. */
+        /** Runs the action, retrying until it succeeds. */
         void finish(TestCluster cluster) throws InterruptedException {
             long begun = System.nanoTime();
             while (true) {
@@ -180,12 +180,12 @@ enum Procedure {
         }
     }
 
-    /** With how many it begins. */
+    /** The initial number of nodes. */
     int nodes() {
         return TestCluster.NODES;
     }
 
-    /** Whether it can be done once more with a cluster; else it takes a new one. */
+    /** Whether the procedure can run again on this cluster. If not, it needs a new one. */
     boolean isPossible(TestCluster cluster) throws IOException {
         return true;
     }

@@ -31,28 +31,28 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ProcedureScenario {
 
-    /** What is done to a node. */
+    /** The fault injected into a node. */
     private enum Fault {
         KILL,
         PAUSE,
         CUT,
-        /** It never starts again; a new node gets its address. */
+        /** The node never restarts, and a new one gets its address. */
         LOSS
     }
 
-    /** To which node. */
+    /** The node that gets the fault. */
     private enum Victim {
-        /** The one that came to the step. */
+        /** The node that reached the step. */
         HELD,
         LEADER,
-        /** The one that the procedure is about. */
+        /** The node that the procedure operates on. */
         SUBJECT,
         ANOTHER
     }
 
-    /** One of all that is to be tried; the step was seen so many times at one node. */
+    /** A test case. {@code times} is how often the step was seen on one node. */
     private record Case(Procedure procedure, String step, long times, Victim victim, Fault damage) {
-        /** A founder is alone, and nothing survives the loss of the last node. */
+        /** A bootstrapping node is alone, and nothing survives the loss of the last node. */
         boolean makesSense() {
             return switch (procedure) {
                 case FOUND -> victim == Victim.HELD && damage == Fault.KILL;
@@ -62,7 +62,7 @@ public final class ProcedureScenario {
         }
     }
 
-    /** What has come of the cases of a procedure. */
+    /** The results of a procedure's cases. */
     private static final class Tally {
         private int steps;
         private int cases;
@@ -76,14 +76,14 @@ public final class ProcedureScenario {
     private static final int MAX_HOLD_MILLIS = 300;
     private static final int MAX_DOWNTIME_MILLIS = 6_000;
 
-    /** Ten seconds are promised to users, but all nodes and clients share this machine. */
+    /** The documented limit is ten seconds, but here all nodes and clients share one machine. */
     private static final long MAX_OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Map<String, String> settings;
     private final SplittableRandom random;
     private final long end;
 
-    /** Those whose steps are not known yet. */
+    /** The procedures whose steps have not been recorded yet. */
     private final Deque<Procedure> unknown = new ArrayDeque<>();
 
     private final List<Case> cases = new ArrayList<>();
@@ -99,8 +99,8 @@ public final class ProcedureScenario {
     }
 
     /**
-     * Arguments, each as {@code name=value}: {@code directory}, {@code seed}, {@code minutes}, {@code procedures} by
-     * their names, and with what a cluster begins: so many {@code shards}, and the class path {@code release}.
+     * Runs the scenario. Arguments have the form {@code name=value}: {@code directory}, {@code seed}, {@code minutes},
+     * {@code procedures} by name, and a cluster's initial number of {@code shards} and class path, {@code release}.
      */
     public static void main(String[] arguments) {
         int exit = 1;
@@ -135,7 +135,7 @@ public final class ProcedureScenario {
         return !(unknown.isEmpty() && cases.isEmpty()) && System.nanoTime() < end;
     }
 
-    /** Goes on until something is wrong, or until the next procedure takes a new cluster. */
+    /** Runs cases until one fails or the next procedure needs a new cluster. */
     private void useUp(CheckedCluster judged) throws Exception {
         TestCluster cluster = judged.cluster;
         int shards = Integer.parseInt(settings.getOrDefault("shards", "1"));
@@ -175,11 +175,11 @@ public final class ProcedureScenario {
         return run;
     }
 
-    /** Does a procedure undisturbed to learn its steps, and combines them with all that may go wrong. */
+    /** Runs a procedure without faults to record its steps, and combines them with every possible fault. */
     private void learn(TestCluster cluster, Procedure procedure) throws Exception {
         Map<String, Long> steps;
         int times = 0;
-        do { // On a busy machine a node that starts may take the others for down, and ask for a restart later.
+        do { // Under load, a starting node may consider its peers down and ask for a restart later.
             if (times++ == MAX_OCCURRENCES) {
                 throw new AssertionError("a node has to be helped, though nothing disturbs " + procedure);
             }
@@ -205,14 +205,14 @@ public final class ProcedureScenario {
         tally.cases = cases.size() - before;
     }
 
-    /** The one of whose cases the greatest part is left, so that a run that ends early has been everywhere. */
+    /** The procedure with the largest share of cases left, so that a run that ends early has covered all of them. */
     private Procedure next() {
         Map<Procedure, Long> left = cases.stream().collect(groupingBy(Case::procedure, counting()));
         return Collections.max(
                 left.keySet(), Comparator.comparingDouble(one -> (double) left.get(one) / tallies.get(one).cases));
     }
 
-    /** Its steps that were tried least, each with an occurrence. */
+    /** The procedure's least tested steps, each with the occurrence to interrupt. */
     private Map<String, Integer> due(Procedure procedure) {
         Map<String, List<Case>> left =
                 cases.stream().filter(one -> one.procedure == procedure).collect(groupingBy(Case::step));
@@ -227,8 +227,8 @@ public final class ProcedureScenario {
     }
 
     /**
-     * Does a procedure once. It takes much longer than an interruption, so later steps are interrupted too: at the same
-     * node, unless that is back.
+     * Runs a procedure once. That takes much longer than an interruption, so later steps are interrupted too: on the
+     * same node, unless it has recovered.
      */
     private void attempt(TestCluster cluster, ClusterClients clients, Procedure procedure) throws Exception {
         Run run = begin(cluster, procedure, random.nextInt(3) == 0);
@@ -270,7 +270,7 @@ public final class ProcedureScenario {
                     System.currentTimeMillis(), procedure, now.step, held.node(), now.damage, now.victim, struck);
             System.out.flush();
             clients.rest(false);
-            TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_HOLD_MILLIS)); // for requests to run into it
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_HOLD_MILLIS)); // so that requests run into it
             tally.longestNanos = Math.max(tally.longestNanos, interrupt(cluster, now, run, struck));
             System.out.println();
             clients.rest(true);
@@ -292,7 +292,7 @@ public final class ProcedureScenario {
         }
     }
 
-    /** A node that runs beside the one that is held, by any number; that one if there is no other. */
+    /** Picks a running node other than the held one, or the held one if there is no other. */
     private static int another(TestCluster cluster, int held, int which) {
         List<Integer> others = cluster.members().stream()
                 .filter(node -> node != held && cluster.node(node).isAlive())
@@ -300,7 +300,7 @@ public final class ProcedureScenario {
         return others.isEmpty() ? held : others.get(which % others.size());
     }
 
-    /** Returns how long it took until all others served clients again; 0 if they were no majority. */
+    /** Returns how long it took until all other nodes served clients again, or 0 if they were not a majority. */
     private long interrupt(TestCluster cluster, Case now, Run run, int victim)
             throws IOException, InterruptedException {
         TestNode node = cluster.node(victim);
@@ -328,7 +328,7 @@ public final class ProcedureScenario {
             }
         }
         if (!hasMajority || random.nextBoolean()) {
-            TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_DOWNTIME_MILLIS)); // for timeouts to strike
+            TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_DOWNTIME_MILLIS)); // so that timeouts fire
         }
         boolean isLoss = now.damage == Fault.LOSS && hasMajority;
         if (isLoss && cluster.spoil(victim)) {

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 /** Ensures that every command that changes a cluster has an interruption test. */
 class ProcedureTest {
 
-    /** They show something; regions have a trial of their own, and the tour only calls the others. */
+    /** Two of these are read-only, regions have their own scenario, and the tour only calls other commands. */
     private static final Set<String> OTHERS = Set.of("status", "handoffs", "primary", "tour");
 
     @Test

@@ -48,7 +48,7 @@ public final class RegionScenario {
     private final TestNetwork network = TestNetwork.isolated(NODES);
     private final List<@Nullable Jvm> nodes = new ArrayList<>();
 
-    /** Keys that were written, and when that was acknowledged. */
+    /** The written keys and when each was acknowledged. */
     private final Map<Integer, Long> written = new ConcurrentSkipListMap<>();
 
     private final AtomicInteger failed = new AtomicInteger();
@@ -59,7 +59,7 @@ public final class RegionScenario {
         this.directory = directory;
     }
 
-    /** Ends with 0 if all was as it should be. */
+    /** Exits with 0 on success. */
     public static void main(String[] arguments) {
         int exit = 1;
         try {
@@ -92,7 +92,7 @@ public final class RegionScenario {
         until(TIMEOUT, what, condition);
     }
 
-    /** Waits for something, and says how long that took. */
+    /** Waits for a condition and prints how long it took. */
     static void until(Duration patience, String what, Callable<Boolean> condition) throws Exception {
         long start = System.nanoTime();
         while (!condition.call()) {
@@ -131,7 +131,7 @@ public final class RegionScenario {
         return Long.parseLong(version.group(1));
     }
 
-    /** Repeats a write while the leader changes. */
+    /** Retries a write during leader changes. */
     private long put(int node, String key) throws Exception {
         long[] version = {0};
         until("'" + key + "' is written", () -> {
@@ -145,7 +145,7 @@ public final class RegionScenario {
         return version[0];
     }
 
-    /** Writes one key after the other to a node, until all is over. */
+    /** Writes consecutive keys to a node until the scenario ends. */
     private void write(int node) {
         for (int key = node; !over; key += NODES) {
             try (ServerConnection connection = connect(node)) {
@@ -169,7 +169,7 @@ public final class RegionScenario {
         }
     }
 
-    /** Whether a write has reached all nodes, and with it all that was written before. */
+    /** Whether a write has reached all nodes, which implies that all earlier writes have. */
     private boolean reachesAll() {
         try (ServerConnection connection = connect(0)) {
             return connection
@@ -181,7 +181,7 @@ public final class RegionScenario {
         }
     }
 
-    /** The longest time without an acknowledged write since some time, in milliseconds. */
+    /** The longest gap between acknowledged writes since the given time, in milliseconds. */
     private long longestPause(long since) {
         long[] times = written.values().stream()
                 .mapToLong(time -> time - since)
@@ -195,7 +195,7 @@ public final class RegionScenario {
                 / 1_000_000;
     }
 
-    /** The median time of a read of a node, in microseconds. */
+    /** The median read latency of a node, in microseconds. */
     private long measure(int node, String level) throws IOException {
         try (ServerConnection connection = connect(node)) {
             return IntStream.range(0, 21)
@@ -215,7 +215,7 @@ public final class RegionScenario {
         }
     }
 
-    /** What a command about the cluster says on a node. */
+    /** Runs a {@code stave cluster} command on a node and returns its output. */
     private String stave(int node, String... words) throws IOException, InterruptedException {
         List<String> arguments = new ArrayList<>(List.of("cluster"));
         arguments.addAll(List.of(words));
@@ -241,7 +241,7 @@ public final class RegionScenario {
         }
     }
 
-    /** Whether that is possible here. */
+    /** Returns whether this machine supports injecting latency. */
     private boolean delay() {
         try {
             for (int far : EU) {
@@ -282,7 +282,7 @@ public final class RegionScenario {
             System.out.println("that took " + (System.nanoTime() - start) / 1_000_000
                     + " ms, and the longest time without a" + " write " + longestPause(start) + " ms");
         }
-        // Each change takes one term. A further election, after a stall of the machine, may leave a write unanswered.
+        // Each change takes one term. An extra election, after the machine stalls, may leave a write unanswered.
         boolean isAnswered = failed.get() == 0;
         until("each write was answered", () -> isAnswered || term() > term + 2);
         Set<Integer> arrived = Set.copyOf(written.keySet());
@@ -335,7 +335,7 @@ public final class RegionScenario {
         }
     }
 
-    /** The nodes in us have gone on all the time, and one of them leads there. */
+    /** The nodes in "us" kept running, and one of them is still their leader. */
     private void comeBack() throws Exception {
         until("us cannot know yet", () -> isReady(0));
         for (int node = 0; node < NODES; node++) {

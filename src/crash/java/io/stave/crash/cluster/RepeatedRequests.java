@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
  */
 final class RepeatedRequests implements ClientWorkload {
 
-    /** One call in so many sends one again. */
+    /** One call in this many resends a request. */
     private static final int AGAIN = 40;
 
     private static final int KEPT = 20;
@@ -22,7 +22,7 @@ final class RepeatedRequests implements ClientWorkload {
 
     private final List<Answered> known = new ArrayList<>();
 
-    /** Notes what a request was answered, if it was carried out. */
+    /** Records a request's response, if the request was executed. */
     void add(Request request, Answer answer, SplittableRandom random) {
         if (answer.isDone() || answer.isUnmet()) {
             if (known.size() == KEPT) {
@@ -53,9 +53,9 @@ final class RepeatedRequests implements ClientWorkload {
     }
 
     /**
-     * Judges the answer to a repeated request.
+     * Checks the response to a repeated request.
      *
-     * @param other whether it came with other content
+     * @param other whether it was resent with different content
      */
     static void judge(Request request, Answer first, Answer now, boolean other) {
         boolean isRight = other

@@ -30,14 +30,14 @@ final class ReplicaComparison {
     private ReplicaComparison() {}
 
     /**
-     * Ends all nodes and compares what they have.
+     * Stops all nodes and compares their data.
      *
-     * @throws AssertionError if it differs, or a replica never comes to have what another one has
+     * @throws AssertionError if the data differs, or a replica never catches up
      */
     static void run(TestCluster cluster) throws IOException, InterruptedException {
         Set<ReplicaId> compared = new HashSet<>();
         for (long seconds = 1; ; seconds *= 2) {
-            TimeUnit.SECONDS.sleep(seconds); // for the last entries to reach all replicas
+            TimeUnit.SECONDS.sleep(seconds); // lets the last entries reach all replicas
             List<ReplicaId> left = replicas(cluster);
             for (int node : cluster.members()) {
                 int unused = cluster.node(node).process.kill();
@@ -53,12 +53,12 @@ final class ReplicaComparison {
             } else if (2 * seconds > TestCluster.TIMEOUT.toSeconds()) {
                 throw new AssertionError("no other replica ever had the data of " + left + ": " + digests);
             }
-            cluster.members().forEach(cluster::upgrade); // The tested release has opened their stores.
+            cluster.members().forEach(cluster::upgrade); // The release under test has opened their stores.
             cluster.heal();
         }
     }
 
-    /** Those that have to be equal. A node may still have a replica that it has given up, or be getting one. */
+    /** The replicas that must be equal. A node may still have a dropped replica, or be receiving a new one. */
     private static List<ReplicaId> replicas(TestCluster cluster) throws InterruptedException {
         List<ShardInfo> shards = new ArrayList<>();
         cluster.await(() -> {
@@ -99,10 +99,10 @@ final class ReplicaComparison {
     }
 
     /**
-     * The nodes whose replica of a shard has the same data as another one.
+     * The nodes whose replica of a shard matches another replica.
      *
-     * @param digests by node: how far the log was applied, a space, and the digest of the data
-     * @throws AssertionError if two differ at the same entry
+     * @param digests by node: the applied index, a space and the digest of the data
+     * @throws AssertionError if two replicas differ at the same index
      */
     static Set<Integer> equal(int shard, Map<Integer, String> digests) {
         Map<String, String> byIndex = new HashMap<>();

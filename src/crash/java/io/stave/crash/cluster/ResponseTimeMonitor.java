@@ -20,7 +20,7 @@ final class ResponseTimeMonitor implements AutoCloseable {
     private static final int SILENT_MILLIS = 600;
     private static final long KEPT_NANOS = TimeUnit.MINUTES.toNanos(3);
 
-    /** Nodes and clients share a machine that is busy. */
+    /** Nodes and clients share a busy machine. */
     private static final long TOLERANCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long MAX_REJECTION_SECONDS = 10;
@@ -58,7 +58,7 @@ final class ResponseTimeMonitor implements AutoCloseable {
                     TimeUnit.MILLISECONDS.sleep(PROBE_MILLIS);
                 }
             } catch (IOException | AssertionError e) {
-                // It is asked again.
+                // The probe is repeated.
             } catch (InterruptedException e) {
                 return;
             }
@@ -70,7 +70,7 @@ final class ResponseTimeMonitor implements AutoCloseable {
         }
     }
 
-    /** Notes that the node has answered a probe. */
+    /** Records that the node has answered a probe. */
     synchronized void heard(long now) {
         if (now - last > TimeUnit.MILLISECONDS.toNanos(SILENT_MILLIS)) {
             silences.add(new Silence(last, now));
@@ -79,7 +79,7 @@ final class ResponseTimeMonitor implements AutoCloseable {
         last = now;
     }
 
-    /** For how long the node has not answered probes within a time. */
+    /** How long the node did not answer probes within an interval. */
     private synchronized long silence(long from, long to) {
         long sum = Math.max(0, to - Math.max(from, last));
         for (Silence silence : silences) {
@@ -89,9 +89,9 @@ final class ResponseTimeMonitor implements AutoCloseable {
     }
 
     /**
-     * Judges how long an answer took.
+     * Checks a response time.
      *
-     * @param answer null if none came until the end
+     * @param answer null if there was no response by {@code end}
      */
     void judge(Request request, @Nullable Answer answer, long start, long end) {
         long limit = request.before().contains("X-Consistency-Level: all")

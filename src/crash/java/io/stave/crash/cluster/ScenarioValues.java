@@ -10,12 +10,12 @@ final class ScenarioValues {
 
     static final int MAX_TRANSACTION_VALUE_LENGTH = 1 << 20;
 
-    /** One value in so many is long, and so sent in several parts. */
+    /** One value in this many is large enough to be sent in chunks. */
     private static final int LONG_VALUE = 300;
 
     private static final int MAX_LENGTH = 3_000_000;
 
-    /** Values below 0 are for an upload. */
+    /** Negative values denote uploads. */
     private static final int MAX_UPLOAD_LENGTH = 40_000_000;
 
     private static final int MIN_LENGTH = 20;
@@ -36,7 +36,7 @@ final class ScenarioValues {
         return new SplittableRandom(~value).nextInt(LONG_VALUE) == 0;
     }
 
-    /** What bytes stand for, all of them checked. */
+    /** Decodes the number from a value, verifying all its bytes. */
     static long value(byte[] bytes) {
         long value = Long.parseLong(new String(bytes, 0, Math.min(MIN_LENGTH, bytes.length), ISO_8859_1));
         if (!Arrays.equals(bytes, bytes(value))) {

@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
 /** Runs cluster scenarios, each in a process with its own network and disks. */
 final class Scenarios {
 
-    /** What a trial needs beyond a JDK. */
+    /** The tools that a scenario needs in addition to a JDK. */
     private static final List<String> TOOLS = List.of("ip", "tc", "nsenter", "mkfs.ext4", "xfs_io", "mount", "umount");
 
     private static final Duration TIMEOUT = Duration.ofMinutes(20);
 
     private Scenarios() {}
 
-    /** Why there is neither network nor disk for one; null if there is. */
+    /** Why a scenario cannot get its own network and disks, or null if it can. */
     static @Nullable String obstacle() throws Exception {
         return Namespace.obstacle(TOOLS);
     }
 
-    /** What a trial was started with: arguments as {@code name=value}. */
+    /** Parses a scenario's {@code name=value} arguments. */
     static Map<String, String> settings(String[] arguments) {
         Map<String, String> settings = new HashMap<>();
         for (String argument : arguments) {
@@ -38,11 +38,11 @@ final class Scenarios {
     }
 
     /**
-     * Runs a trial, and returns all that it has said if it has found something; empty if not.
+     * Runs a scenario. Returns its output if it found a violation, otherwise an empty string.
      *
-     * @param isolated whether it gets a network and disks
-     * @param isWanted whether it is to find something, so that nobody needs the evidence
-     * @param minutes that it takes by itself
+     * @param isolated whether it gets its own network and disks
+     * @param isWanted whether a violation is expected, so that no evidence needs to be kept
+     * @param minutes the scenario's own duration
      */
     static String run(Class<?> main, boolean isolated, boolean isWanted, int minutes, List<String> settings)
             throws Exception {

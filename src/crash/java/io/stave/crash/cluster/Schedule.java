@@ -19,10 +19,10 @@ import java.util.stream.Collectors;
  */
 record Schedule(long clock, int drift, List<Entry> entries) {
 
-    /** In the place of a node: the one that leads then. */
+    /** A node number that stands for the current leader. */
     private static final int LEADER = -1;
 
-    /** Members are counted round and round up to this, which three, four and five divide. */
+    /** Node numbers are below this and taken modulo the cluster size. It is divisible by 3, 4 and 5. */
     private static final int PLACES = 60;
 
     private static final int MAX_PAUSE = 1_200;
@@ -32,10 +32,10 @@ record Schedule(long clock, int drift, List<Entry> entries) {
     private static final String END = "; ";
 
     /**
-     * One of them.
+     * A scheduled fault.
      *
-     * @param pause before it, in milliseconds
-     * @param amount what it means depends on the move
+     * @param pause the delay before it, in milliseconds
+     * @param amount a parameter whose meaning depends on the fault
      */
     record Entry(int pause, NemesisFault move, int node, int amount) {
 
@@ -45,7 +45,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
             return new Entry(pause, move, node, random.nextInt(MAX_AMOUNT));
         }
 
-        /** The node that it is about now. */
+        /** Resolves the target node. */
         int node(TestCluster cluster) {
             int member = cluster.operator.other(TestCluster.NO_NODE, node == LEADER ? amount : node);
             return node == LEADER ? cluster.leaderNow(member) : member;
@@ -66,7 +66,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
         }
     }
 
-    /** How a cluster begins; it has no moves yet. */
+    /** A cluster's initial settings, without any faults yet. */
     static Schedule founding(SplittableRandom random) {
         long clock = random.nextBoolean() ? 0 : random.nextInt(-MAX_CLOCK_OFFSET_MILLIS, MAX_CLOCK_OFFSET_MILLIS);
         int drift = random.nextBoolean() ? 0 : NemesisFault.drift(random.nextInt(Integer.MAX_VALUE));
@@ -74,11 +74,11 @@ record Schedule(long clock, int drift, List<Entry> entries) {
     }
 
     /**
-     * The same with one more round. That draws from a part of the moves, which is another one each time: among all of
-     * them, kills would wipe out whatever the rare ones have built up.
+     * Returns this schedule with one more round. Each round draws from a different subset of the faults, because
+     * otherwise kills would erase the states that rare faults build up.
      *
-     * @param mayDivide whether the cluster may get shards
-     * @param upgrades whether nodes begin with an earlier release
+     * @param mayDivide whether the cluster may be split into shards
+     * @param upgrades whether nodes start on an earlier release
      */
     Schedule withRound(SplittableRandom random, int length, boolean mayDivide, boolean upgrades) {
         List<NemesisFault> moves = new ArrayList<>();
@@ -113,7 +113,10 @@ record Schedule(long clock, int drift, List<Entry> entries) {
                 Arrays.stream(parts[1].split(END)).map(Entry::parse).toList());
     }
 
-    /** Its parts, each up to one of the {@link NemesisFault#ENDINGS}. After each all is healed and judged. */
+    /**
+     * The rounds, each ending with one of the {@link NemesisFault#ENDINGS}. After each, the cluster is healed and
+     * checked.
+     */
     List<Schedule> rounds() {
         List<Schedule> rounds = new ArrayList<>();
         for (int from = 0, to = 1; to <= entries.size(); to++) {
@@ -130,7 +133,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
         return rounds.isEmpty() ? this : rounds.get(rounds.size() - 1);
     }
 
-    /** Leaves out what is not needed to find something again; stays as it is if it finds nothing a second time. */
+    /** Shrinks the schedule to what reproduces its violation. Returns it unchanged if the violation does not recur. */
     Schedule shortened(Predicate<Schedule> finds) {
         Schedule shortest = finds.test(lastRound()) ? lastRound() : this;
         if (shortest == this && (rounds().size() < 2 || !finds.test(this))) {
@@ -149,7 +152,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
         return shortest;
     }
 
-    /** The one that a trial has played to the cluster in which something was wrong. */
+    /** Extracts the failing schedule from a scenario's output. */
     static Schedule foundIn(String output) {
         return output.lines()
                 .map(String::strip)
@@ -159,7 +162,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
                 .orElseThrow();
     }
 
-    /** The same without the entries from one to before another; their pauses stay. */
+    /** Returns this schedule without the entries in {@code [from, to)}, keeping their pauses. */
     private Schedule without(int from, int to) {
         List<Entry> left = new ArrayList<>(entries.subList(0, from));
         int pause = entries.subList(from, to).stream().mapToInt(Entry::pause).sum();
@@ -170,7 +173,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
         return new Schedule(clock, drift, left);
     }
 
-    /** Makes the moves of one round, and waits until all is well again. */
+    /** Injects the faults of one round and waits until the cluster has recovered. */
     void play(TestCluster cluster, ClusterClients clients) throws IOException, InterruptedException {
         for (Entry entry : entries) {
             if (entry.move == NemesisFault.OLD_COPY) {
@@ -184,7 +187,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
             TimeUnit.MILLISECONDS.sleep(entry.pause);
             clients.rest(entry.move.weight == 0);
             int node = entry.node(cluster);
-            System.out.printf("  %tT %s %d%n", System.currentTimeMillis(), entry.move, node); // beside the nodes' logs
+            System.out.printf("  %tT %s %d%n", System.currentTimeMillis(), entry.move, node); // to match the node logs
             entry.move.make(cluster, node, entry.amount);
         }
         System.out.printf("  %tT all is healed%n", System.currentTimeMillis());
@@ -194,7 +197,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
         cluster.tokens.judge();
     }
 
-    /** As {@link #parse} reads it. */
+    /** The format that {@link #parse} reads. */
     @Override
     public String toString() {
         return clock + " " + drift + HEADER_SEPARATOR

@@ -13,7 +13,7 @@ import java.util.function.IntFunction;
  */
 final class ScriptWorkload implements ClientWorkload {
 
-    /** One call in so many asks, and one in so many changes the notifications. */
+    /** One call in {@code USED} runs the script; one in {@code NOTIFIED} changes the notification settings. */
     private static final int USED = 10;
 
     private static final int NOTIFIED = 500;
@@ -25,13 +25,13 @@ final class ScriptWorkload implements ClientWorkload {
 
     private final IntFunction<RateLimitHistory> allowances;
 
-    /** The first one of which this client does not know that it is used up. */
+    /** The first allowance that this client does not know to be exhausted. */
     private int number;
 
     /**
-     * Creates it.
+     * Creates the workload.
      *
-     * @param allowances by their numbers; the same for all clients
+     * @param allowances by number; shared by all clients
      */
     ScriptWorkload(IntFunction<RateLimitHistory> allowances) {
         this.allowances = allowances;

@@ -41,7 +41,7 @@ class ServerCrashIT {
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
     private final SplittableRandom random = new SplittableRandom(seed);
 
-    /** What the last answer to each client said its counter was. */
+    /** The last acknowledged value of each client's counter. */
     private final AtomicLong[] acknowledged = new AtomicLong[CLIENTS];
 
     private final Semaphore written = new Semaphore(0);
@@ -96,12 +96,12 @@ class ServerCrashIT {
             written.acquire(random.nextInt(10, 2_000));
             assertEquals(Jvm.KILLED, server.kill(), server::output);
             for (CompletableFuture<Void> client : clients) {
-                client.get(1, TimeUnit.MINUTES); // fails if an answer was wrong
+                client.get(1, TimeUnit.MINUTES); // throws if a response was wrong
             }
         }
     }
 
-    /** Counts up until the connection ends. */
+    /** Increments a counter until the connection closes. */
     private void count(int port, int client) {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             while (true) {
@@ -109,7 +109,7 @@ class ServerCrashIT {
                 written.release();
             }
         } catch (IOException e) {
-            // The server was killed; what it has answered before counts.
+            // The server was killed; its earlier responses still count.
         }
     }
 

@@ -49,12 +49,12 @@ class ServerLoadCrashIT {
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private volatile boolean enough;
 
-    /** All clients count together: so often that was answered, and so often nobody knows. */
+    /** The increments of the shared counter that were acknowledged, and those with an unknown outcome. */
     private final AtomicLong counted = new AtomicLong();
 
     private final AtomicLong unsure = new AtomicLong();
 
-    /** What a key may have; a length below 0 stands for nothing. */
+    /** A possible state of a key. A negative length means absent. */
     private record Content(long number, int length, long expiry) {
         static final Content NOTHING = new Content(0, -1, Long.MAX_VALUE);
 
@@ -71,13 +71,13 @@ class ServerLoadCrashIT {
         }
     }
 
-    /** A client with keys of its own. */
+    /** A client with its own keys. */
     private final class Client {
         private final int number;
         private final SplittableRandom choice;
         private Content[] known = new Content[KEYS];
 
-        /** What requests without an answer would have made of a key: they may still do it. */
+        /** The states that unanswered requests may still give each key. */
         private final List<List<Content>> possible = new ArrayList<>();
 
         private ServerConnection http;
@@ -98,7 +98,7 @@ class ServerLoadCrashIT {
                 redis = new ServerConnection(redisPort, false);
                 for (int key = 0; key < KEYS; key++) {
                     while (!read(key, key % 2 == 0 ? http : redis)) {
-                        Thread.yield(); // Only an answer tells which of the unanswered writes took effect.
+                        Thread.yield(); // Only a response shows which unanswered writes took effect.
                     }
                     possible.get(key).clear();
                 }
@@ -134,7 +134,7 @@ class ServerLoadCrashIT {
                     expires ? System.currentTimeMillis() + choice.nextInt(1, 100) : Long.MAX_VALUE);
         }
 
-        /** Returns false if the read was refused. */
+        /** Returns false if the read was rejected. */
         private boolean read(int key, ServerConnection server) throws IOException {
             long before = System.currentTimeMillis();
             Answer found = server.call(server.get(name(key)));
@@ -178,7 +178,7 @@ class ServerLoadCrashIT {
             return "key-" + number + "-" + key;
         }
 
-        /** With or without a transaction. */
+        /** Increments the shared counter, with or without a transaction. */
         private void count() throws IOException {
             unsure.incrementAndGet();
             Answer answer;
@@ -247,7 +247,7 @@ class ServerLoadCrashIT {
         return server;
     }
 
-    /** Of HTTP, and of the Redis protocol. */
+    /** Finds the HTTP and Redis ports. */
     private static Matcher ports(Jvm server) {
         Matcher ports = PORTS.matcher(server.output());
         assertTrue(ports.find(), server::output);
@@ -293,7 +293,7 @@ class ServerLoadCrashIT {
         }
     }
 
-    /** Waits until requests hold no memory any more. */
+    /** Waits until requests no longer hold any memory. */
     private static void awaitRest(int port) throws IOException {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
         String figures = "";

@@ -31,7 +31,7 @@ final class StallDetector {
         }
     }
 
-    /** {@return when the answer that was just read has come at the earliest: now, unless there was a stall} */
+    /** {@return the earliest time at which the response just read can have arrived: now, unless there was a stall} */
     static long answered(long asked) {
         long now = System.nanoTime();
         return now - ticked > STALL_NANOS || stalled - asked > 0 ? asked : now;

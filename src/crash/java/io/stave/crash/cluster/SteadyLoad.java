@@ -31,7 +31,7 @@ final class SteadyLoad implements AutoCloseable {
     private static final int ANSWER_MILLIS = 3_000;
     private static final int FIRST_PAUSE_MILLIS = 50;
 
-    /** What is asked for, and how often among all requests. */
+    /** The request types and their share of the load. */
     private enum Kind {
         READ("read", "quorum", 10),
         READ_ONE("read", "one", 10),
@@ -60,7 +60,7 @@ final class SteadyLoad implements AutoCloseable {
         }
     }
 
-    /** How long requests took, counted in steps of a 32nd. */
+    /** A latency histogram with 32 buckets per power of two. */
     private static final class Latencies {
         private static final int STEPS = 32;
 
@@ -78,7 +78,7 @@ final class SteadyLoad implements AutoCloseable {
             return all;
         }
 
-        /** Below which latency so great a part of the requests lay, in milliseconds. */
+        /** The latency at the given quantile, in milliseconds. */
         double percentile(double part) {
             long left = (long) Math.ceil(part * count());
             int step = 0;
@@ -89,7 +89,7 @@ final class SteadyLoad implements AutoCloseable {
         }
     }
 
-    /** How requests of a kind have fared. */
+    /** The statistics of one request type. */
     private static final class Tally {
         private final Latencies all = new Latencies();
         private final Latencies calm = new Latencies();
@@ -109,13 +109,13 @@ final class SteadyLoad implements AutoCloseable {
     private final Map<Kind, Tally> tallies = new EnumMap<>(Kind.class);
     private final List<Thread> threads = new ArrayList<>();
     private final AtomicLong next = new AtomicLong();
-    private volatile double perNano = 1; // all are late, and nobody waits
+    private volatile double perNano = 1; // every request is overdue, so no client waits
     private volatile long start;
     private volatile boolean isHealed;
     private volatile long troubleUntil;
     private volatile boolean closed;
 
-    /** Users of these nodes, who begin at once. */
+    /** Creates a load on these nodes. */
     SteadyLoad(List<InetSocketAddress> nodes) {
         this.nodes = nodes;
         for (Kind kind : Kind.values()) {
@@ -123,7 +123,7 @@ final class SteadyLoad implements AutoCloseable {
         }
     }
 
-    /** Finds out how many requests a second are answered, and goes on with a part of that. */
+    /** Measures the maximum throughput, then continues at the given fraction of it. */
     double begin(double part, int seconds) throws InterruptedException {
         start = System.nanoTime();
         for (int i = 0; i < CONNECTIONS; i++) {
@@ -144,7 +144,7 @@ final class SteadyLoad implements AutoCloseable {
         return rate;
     }
 
-    /** How many requests a second are answered where nobody waits before asking again, after as long to warm up. */
+    /** Measures closed-loop throughput in requests per second, after an equally long warm-up. */
     double most(int seconds) throws InterruptedException {
         start = System.nanoTime();
         perNano = 1;
@@ -154,7 +154,7 @@ final class SteadyLoad implements AutoCloseable {
         return (next.get() - before) / (double) seconds;
     }
 
-    /** Something goes wrong now, which is over when it is healed and no request is late any more. */
+    /** Marks the start of a fault. It ends when the cluster is healed and no request is overdue. */
     void trouble() {
         isHealed = false;
         troubleUntil = start + Long.MAX_VALUE / 2;
@@ -164,7 +164,7 @@ final class SteadyLoad implements AutoCloseable {
         isHealed = true;
     }
 
-    /** If there is a load, goes on with it until a minute has passed since a time. */
+    /** If the load is running, waits until one minute after {@code since}. */
     void awaitMinute(long since) throws InterruptedException {
         if (!threads.isEmpty()) {
             TimeUnit.NANOSECONDS.sleep(since + TimeUnit.MINUTES.toNanos(1) - System.nanoTime());
@@ -219,7 +219,7 @@ final class SteadyLoad implements AutoCloseable {
                 return true;
             }
         } catch (IOException | AssertionError e) {
-            // The next node is asked.
+            // Try the next node.
         }
         close(connection[0]);
         connection[0] = null;
@@ -232,11 +232,11 @@ final class SteadyLoad implements AutoCloseable {
                 connection.close();
             }
         } catch (IOException e) {
-            // It is given up anyway.
+            // The connection is discarded anyway.
         }
     }
 
-    /** How everybody has fared, as a table; empty if there is no load. */
+    /** The results as a table, or an empty string if there is no load. */
     String report() {
         if (threads.isEmpty()) {
             return "";

@@ -19,14 +19,14 @@ final class StepMonitor {
         this.nodes = nodes;
     }
 
-    /** Has each node note its steps from now on. */
+    /** Makes every node record its steps. */
     void begin() throws IOException {
         for (TestNode node : nodes) {
             Path unused = Files.writeString(node.switches().resolve(Steps.NOTED), "");
         }
     }
 
-    /** Ends that, and returns the steps of all nodes, and how often the one has taken each that did so most. */
+    /** Stops recording and returns each step with its highest count on any node. */
     Map<String, Long> end() throws IOException {
         Map<String, Long> steps = new TreeMap<>();
         for (TestNode node : nodes) {
@@ -39,12 +39,12 @@ final class StepMonitor {
         return steps;
     }
 
-    /** Has each node stop that comes to one of some steps for the nth time, just before it. */
+    /** Makes every node block just before the nth occurrence of any of these steps. */
     void hold(Map<String, Integer> steps) throws IOException {
         List<String> orders = steps.entrySet().stream()
                 .map(step -> Steps.order(step.getKey(), step.getValue()))
                 .collect(Collectors.toList());
-        orders.add("round " + rounds++); // so that nodes count anew
+        orders.add("round " + rounds++); // resets the nodes' counts
         for (TestNode node : nodes) {
             Path unused = Files.write(node.switches().resolve(Steps.HOLD), orders);
         }
@@ -53,7 +53,7 @@ final class StepMonitor {
     /** A node, and the step before which it is held. */
     record Held(int node, String step) {}
 
-    /** The first that is held now; null if none is. */
+    /** The first node that is currently held, or null. */
     @Nullable
     Held held() throws IOException {
         for (int node = 0; node < nodes.size(); node++) {
@@ -66,12 +66,12 @@ final class StepMonitor {
         return null;
     }
 
-    /** Lets a node go on to the next step that it is to be held at. */
+    /** Lets a node continue to its next hold point. */
     void pass(Held held) throws IOException {
         nodes.get(held.node).turnOff(Steps.HELD);
     }
 
-    /** Has no node be held any more. */
+    /** Releases all nodes. */
     void release() throws IOException {
         for (TestNode node : nodes) {
             node.turnOff(Steps.HOLD, Steps.HELD);

@@ -17,28 +17,28 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Steps {
 
-    /** While this file is there, steps are noted in it. */
+    /** While this file exists, steps are recorded in it. */
     static final String NOTED = "steps";
 
-    /** This file names steps before which a node is held, each at which occurrence, until the file is gone. */
+    /** This file lists the steps and occurrences before which a node blocks until the file is deleted. */
     static final String HOLD = "hold";
 
-    /** Is made by the node that is held, and names the step. */
+    /** Created by a held node; contains the step's name. */
     static final String HELD = "held";
 
     private static final Path DIRECTORY = Path.of(System.getProperty("stave.crash.switches", "no-switches"));
 
-    /** Requests that nodes send all the time, whatever happens. */
+    /** Routine requests that nodes send continuously. */
     private static final Set<String> USUAL =
             Set.of("state", "members", "shards", "is-member", "hand-offs", "keep-hand-off", "find");
 
-    // Guarded by the class: the last orders, and how often each step has come since they were given.
+    // Guarded by the class: the latest hold list, and each step's count since it was read.
     private static List<String> orders = List.of();
     private static final Map<String, Integer> MET = new HashMap<>();
 
     private Steps() {}
 
-    /** What {@link #HOLD} has for the nth occurrence of a step. */
+    /** The line in {@link #HOLD} for the nth occurrence of a step. */
     static String order(String step, int nth) {
         return nth + " " + step;
     }
@@ -51,21 +51,21 @@ public final class Steps {
         return now.contains(order(name, MET.merge(name, 1, Integer::sum)));
     }
 
-    /** A node is about to answer a request of another one, or has done what it asks. */
+    /** Called before or after a node handles a peer's request. */
     public static void request(String when, String name) {
         if (!USUAL.contains(name)) {
             reach(when + " " + name);
         }
     }
 
-    /** A node is about to force or delete a file. */
+    /** Called before a node syncs or deletes a file. */
     public static void file(String what, Path file) {
         reach(what + " " + file.getFileName());
     }
 
-    /** A node is about to do something. */
+    /** Called before a node takes a step. */
     public static void reach(String step) {
-        String name = step.replaceAll("[0-9]+", "#"); // of a shard, a node or a copy
+        String name = step.replaceAll("[0-9]+", "#"); // shard, node or copy numbers
         try {
             if (Files.exists(DIRECTORY.resolve(NOTED))) {
                 Path unused = Files.writeString(DIRECTORY.resolve(NOTED), name + "\n", StandardOpenOption.APPEND);

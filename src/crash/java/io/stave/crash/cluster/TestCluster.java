@@ -37,13 +37,13 @@ import org.jspecify.annotations.Nullable;
 /** A cluster of server processes with fault injection. {@link #heal} undoes all faults. */
 final class TestCluster implements AutoCloseable {
 
-    /** Nothing that a cluster does by itself takes so long. */
+    /** Longer than anything that a cluster does automatically. */
     static final Duration TIMEOUT = Duration.ofSeconds(Integer.getInteger("stave.crash.patience", 120));
 
     /** Numbered from 0. */
     static final int NODES = 3;
 
-    /** With those that only run while a fault wants them to. */
+    /** Includes the nodes that run only during certain faults. */
     static final int MAX_NODES = 5;
 
     static final int NO_NODE = -1;
@@ -52,15 +52,15 @@ final class TestCluster implements AutoCloseable {
     private static final int REDIS = 6379;
     private static final String READY = "  redis-cli";
 
-    /** In the status of a node, which names itself before the others. */
+    /** Matches a node's own entry, which comes first in its status. */
     private static final Pattern LEADS = Pattern.compile("\"cluster\":\\[\\{[^}]*\"leads\":true");
 
     private static final long VOLUME_BYTES = 1L << 30;
 
-    /** By then all nodes have heard of each other how far they are. */
+    /** After this many writes, all nodes have exchanged their log positions. */
     private static final int WRITES_AFTER_COPY = 60;
 
-    /** What was done to nodes, for the report. */
+    /** The actions on nodes, counted for the report. */
     enum NodeEvent {
         KILL,
         PAUSE,
@@ -86,15 +86,15 @@ final class TestCluster implements AutoCloseable {
     private final List<TestNode> nodes = new ArrayList<>();
     private @Nullable ClusterClients clients;
 
-    /** Those that are to run. */
+    /** The nodes that should be running. */
     private final SortedSet<Integer> members = new ConcurrentSkipListSet<>(List.of(0, 1, 2));
 
-    /** The one that has lost something, or {@link #NO_NODE}. */
+    /** The node that has lost data, or {@link #NO_NODE}. */
     private volatile int spoilt = NO_NODE;
 
     private volatile boolean wasHelped;
 
-    /** Allows everything; empty if none is needed. */
+    /** A token with all rights, or an empty string if none is needed. */
     private String token = "";
 
     private volatile long calmSince = System.nanoTime();
@@ -106,11 +106,11 @@ final class TestCluster implements AutoCloseable {
     private final Map<NodeEvent, Integer> deeds = new ConcurrentSkipListMap<>();
 
     /**
-     * Makes the machines.
+     * Creates the hosts.
      *
      * @param isolated whether this process runs in a {@link Namespace#MACHINE}
-     * @param options of the JVMs of the nodes
-     * @param release the class path of the release that the nodes begin with
+     * @param options the nodes' JVM options
+     * @param release the class path of the release that the nodes start with
      */
     TestCluster(Path scratch, boolean isolated, List<String> options, String release)
             throws IOException, InterruptedException {
@@ -125,7 +125,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Founds the cluster and starts it.
+     * Bootstraps and starts the cluster.
      *
      * @param guarded whether clients need a {@link #token}
      */
@@ -144,7 +144,7 @@ final class TestCluster implements AutoCloseable {
         return token;
     }
 
-    /** Waits until all nodes are members, and say that they may be asked. */
+    /** Waits until all nodes are members and report ready. */
     void awaitMembers() throws InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         for (int node : members) {
@@ -157,12 +157,12 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Whether a node is a member, and may be asked. */
+    /** Whether a node is a member and reports ready. */
     boolean isReady(int node) {
         return !ask(node, "/readyz").isEmpty();
     }
 
-    /** What a node says under a path of HTTP; empty if it does not answer. */
+    /** Returns a node's response to an HTTP GET, or an empty string if it does not respond. */
     private String ask(int node, String path) {
         return ask(node, "GET", path);
     }
@@ -196,35 +196,35 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Says that anything may go wrong until {@link #calm}, so that nothing has to come about meanwhile. */
+    /** Starts a period of faults. Until {@link #calm}, no progress is required. */
     void disturb() {
         calmSince = Long.MAX_VALUE;
     }
 
-    /** Says that nothing more goes wrong. */
+    /** Ends the period of faults. */
     void calm() {
         calmSince = System.nanoTime();
     }
 
-    /** Whether something that began at a time of {@link System#nanoTime} should be done by now. */
+    /** Whether an action that started at the given {@link System#nanoTime} should have finished by now. */
     boolean isOverdue(long begun) {
         long calm = calmSince;
         return calm != Long.MAX_VALUE && System.nanoTime() - Math.max(begun, calm) > TIMEOUT.toNanos();
     }
 
-    /** Names those who write, so that {@link #awaitWrite} can ask them. */
+    /** Sets the clients that {@link #awaitWrite} observes. */
     void clients(ClusterClients writers) {
         clients = writers;
     }
 
-    /** Waits until a write is acknowledged that begins after this call. */
+    /** Waits for an acknowledged write that started after this call. */
     void awaitWrite() throws InterruptedException {
         if (!clients.awaitWrite(System.nanoTime(), TIMEOUT.toMillis())) {
             throw new AssertionError("no write was acknowledged for " + TIMEOUT.toSeconds() + " s");
         }
     }
 
-    /** Waits until so many writes were acknowledged. */
+    /** Waits until {@code count} more writes are acknowledged. */
     void awaitWrites(int count) throws InterruptedException {
         long enough = clients.writes.get() + count;
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
@@ -258,7 +258,7 @@ final class TestCluster implements AutoCloseable {
         return nodes.get(which);
     }
 
-    /** Notes that something is done. */
+    /** Counts an event for the report. */
     void did(NodeEvent deed) {
         deeds.merge(deed, 1, Integer::sum);
     }
@@ -268,33 +268,33 @@ final class TestCluster implements AutoCloseable {
         return nodes.get(node);
     }
 
-    /** Whether each node has had a replica of all data so far. */
+    /** Whether every node has had a replica of all data so far. */
     boolean hasAllEverywhere() {
         return !deeds.containsKey(NodeEvent.DIVIDE)
                 || nodes.get(NODES).process == null && nodes.stream().allMatch(node -> node.losses.get() == 0);
     }
 
-    /** The nodes that are to run. */
+    /** The nodes that should be running. */
     SortedSet<Integer> members() {
         return members;
     }
 
-    /** Has a node run from now on, and clients speak to it. */
+    /** Adds a node to those that run and that clients use. */
     void add(int node) {
         if (!members.contains(node)) {
-            upgrade(node); // An earlier release may be too late to join by the time that it asks.
+            upgrade(node); // By the time it asks to join, the cluster may no longer accept an earlier release.
         }
         members.add(node);
         clients.nodes(members);
     }
 
-    /** Has a node run no more. */
+    /** Removes a node from those that should be running. */
     void forget(int node) {
         members.remove(node);
         clients.nodes(members);
     }
 
-    /** The node that says now that it leads, or another one. */
+    /** The node that currently claims to be leader, or {@code otherwise}. */
     int leaderNow(int otherwise) {
         return members.stream().filter(this::leads).findFirst().orElse(otherwise);
     }
@@ -304,7 +304,7 @@ final class TestCluster implements AutoCloseable {
                 && LEADS.matcher(ask(node, "/api/v1/status")).find();
     }
 
-    /** The node that leads; waits until one does. */
+    /** Waits for a leader and returns it. */
     int leader() throws InterruptedException {
         return awaitLeaderOtherThan(-1);
     }
@@ -331,7 +331,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** SIGTERM; waits for a good end. */
+    /** Sends SIGTERM and waits for a clean exit. */
     void stop(int which) throws IOException, InterruptedException {
         TestNode node = did(NodeEvent.STOP, which);
         node.process.terminate();
@@ -341,7 +341,7 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Has a node run the release that is tested, from its next start on. */
+    /** Switches a node to the release under test at its next start. */
     void upgrade(int which) {
         if (isOld(which)) {
             did(NodeEvent.UPGRADE, which).classPath = System.getProperty("java.class.path");
@@ -353,25 +353,25 @@ final class TestCluster implements AutoCloseable {
         return isOld(nodes.get(which).classPath);
     }
 
-    /** Whether a class path has an earlier release. The class with a seeded bug only stands before the tested one. */
+    /** Whether a class path holds an earlier release. A seeded bug only prepends a class to the release under test. */
     static boolean isOld(String classPath) {
         return !classPath.endsWith(System.getProperty("java.class.path"));
     }
 
-    /** Starts a node that does not run, if it can be. */
+    /** Starts a stopped node, if possible. */
     void startAgain(int which) {
         try {
             if (members.contains(which) && !nodes.get(which).isLost) {
                 start(which);
             }
         } catch (IOException | ServiceException e) {
-            // It is to join, and no other node runs that could invite it.
+            // It needs to join, but no other node is running to invite it.
         }
     }
 
     /**
-     * Whether a node may lose what it has, because no other one has lost something since all were well. What most of
-     * the nodes have forgotten is gone.
+     * Whether a node may lose its data, which requires that no other node has lost any since the cluster was last
+     * healthy. Data lost by a majority is unrecoverable.
      */
     boolean spoil(int which) {
         if (nodes.get(which).isLeaving) {
@@ -383,24 +383,24 @@ final class TestCluster implements AutoCloseable {
         return spoilt == which;
     }
 
-    /** Notes that a node which does not run has lost what it alone had. */
+    /** Records that a stopped node has lost the data that only it had. */
     void hasForgotten(int which) {
         nodes.get(which).losses.incrementAndGet();
         clients.plain().loseHandedOff(which);
     }
 
-    /** Has a node go back to its copy; it does not run. */
+    /** Rolls a stopped node back to its copy. */
     void putBack(int which) throws IOException {
         hasForgotten(which);
         nodes.get(which).putBack();
     }
 
-    /** The node that has lost something since all were well, or {@link #NO_NODE}. */
+    /** The node that has lost data since the cluster was last healthy, or {@link #NO_NODE}. */
     int spoilt() {
         return spoilt;
     }
 
-    /** Has all nodes but one be lost, at a moment when that one has all that clients were told. */
+    /** Loses all nodes but one, at a moment when the survivor has every acknowledged write. */
     void loseAllBut(int survivor) throws IOException, InterruptedException {
         clients.loseMajority(() -> {
             probes.awaitEqual();
@@ -412,7 +412,7 @@ final class TestCluster implements AutoCloseable {
         });
     }
 
-    /** Has a node keep a copy of all that it has; it stops for that. */
+    /** Stops a node and copies its data. */
     void copy(int which) throws IOException, InterruptedException {
         stop(which);
         nodes.get(which).copy();
@@ -420,34 +420,34 @@ final class TestCluster implements AutoCloseable {
         awaitWrites(WRITES_AFTER_COPY);
     }
 
-    /** Deletes all that a node has; it does not run. */
+    /** Deletes all data of a stopped node. */
     void wipe(int which) throws IOException {
         hasForgotten(which);
         did(NodeEvent.WIPE, which).wipe();
     }
 
-    /** Changes a bit in a file of a node, which does not run. */
+    /** Flips a bit in a file of a stopped node. */
     void damage(int which, SplittableRandom random) throws IOException {
         did(NodeEvent.DAMAGE, which).damage(random);
     }
 
-    /** Has a node take a backup while clients write, and compares it with what they were answered. */
+    /** Runs a backup on a node while clients write, and checks it against their responses. */
     void backUp(int which) throws IOException, InterruptedException {
         new ClusterBackup(this, clients).make(which);
     }
 
-    /** Begins to upload a long value to a node. */
+    /** Starts uploading a large value to a node. */
     Thread upload(int which, SplittableRandom random) {
         TestNode unused = did(NodeEvent.UPLOAD, which);
         return clients.upload(which, random);
     }
 
-    /** Has clients leave before they are answered, and send the same again. */
+    /** Makes clients disconnect before the response and resend the request. */
     void loseAnswers() {
         clients.loseAnswers(true);
     }
 
-    /** Waits until a node serves clients, or has found that it cannot. */
+    /** Waits until a node serves clients or has failed to start. */
     void awaitStartOrEnd(int which) throws InterruptedException {
         Jvm process = nodes.get(which).process;
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
@@ -469,10 +469,10 @@ final class TestCluster implements AutoCloseable {
         did(NodeEvent.PAUSE, which).pause();
     }
 
-    /** Takes what was not forced from the disks of some nodes, all at once, and ends them. */
+    /** Simultaneously kills some nodes and discards their unsynced data. */
     synchronized void cutPower(int... which) throws IOException, InterruptedException {
         for (int i : which) {
-            // A force that the cut interrupts succeeds, which nobody must live to see.
+            // An fsync interrupted by the power cut reports success, so the node must not run afterwards.
             TestNode node = did(NodeEvent.POWER_CUT, i);
             if (node.runs()) {
                 node.process.pause();
@@ -491,13 +491,13 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Loses what one node sends to another. */
+    /** Drops all packets from one node to another. */
     void cut(int from, int to) throws IOException {
         TestNode unused = did(NodeEvent.CUT_LINK, from);
         network.cut(from, to);
     }
 
-    /** Cuts some nodes off from the others, but not from each other, nor from the clients. */
+    /** Partitions some nodes from the rest, but not from each other or from the clients. */
     void isolate(Integer... some) throws IOException {
         for (int node : some) {
             for (int other = 0; other < MAX_NODES; other++) {
@@ -520,43 +520,42 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Takes all the space that a node's disk has left. */
+    /** Fills a node's disk. */
     void fill(int node) throws IOException {
         did(NodeEvent.FULL_DISK, node).fill();
     }
 
-    /** Has a rule of {@code cluster.btm} strike at a node; see {@link FaultSwitches}. */
+    /** Activates a {@code cluster.btm} rule on a node; see {@link FaultSwitches}. */
     void turnOn(int node, String name, long value) throws IOException {
         did(NodeEvent.SWITCH, node).turnOn(name, value);
     }
 
-    /** Has a node be lost: nobody starts it before {@link #heal}. */
+    /** Kills a node and keeps it down until {@link #heal}. */
     void lose(int which) throws InterruptedException {
         nodes.get(which).isLost = true;
         kill(which);
     }
 
     /**
-     * Ends whatever was done to the nodes, and starts those that do not run, until all are members and what the
-     * operator has begun is done.
+     * Ends all faults and starts the stopped nodes. Waits until all are members and the operator's action has finished.
      */
     void heal() throws IOException, InterruptedException {
         heal(() -> true);
     }
 
-    /** The same, and until something more is so. */
+    /** Heals the cluster and also waits for an additional condition. */
     void heal(BooleanSupplier more) throws IOException, InterruptedException {
         healAllBut(NO_NODE);
         calm();
         awaitWhole(more);
         if (spoilt != NO_NODE && nodes.get(spoilt).hasRotted) {
-            // Old copies of a value have rotted too, and the node would meet them when another one is in trouble.
+            // Old copies of a value are corrupt too, and the node could hit them while another node has a fault.
             kill(spoilt);
             wipe(spoilt);
             awaitWhole(more);
         }
         if (spoilt != NO_NODE) {
-            // A node that joins anew leaves behind what it took alone before it knew that it had forgotten something.
+            // A rejoining node abandons the hand-offs that it accepted before it noticed its data loss.
             clients.plain().loseHandedOff(spoilt);
         }
         for (int node : members) {
@@ -566,7 +565,7 @@ final class TestCluster implements AutoCloseable {
         wasHelped = false;
     }
 
-    /** Ends whatever was done to the network, and to all nodes but one; starts none. */
+    /** Ends all faults of the network and of all nodes but one. Starts no node. */
     void healAllBut(int left) throws IOException, InterruptedException {
         healNetwork();
         if (clients != null) {
@@ -587,8 +586,8 @@ final class TestCluster implements AutoCloseable {
     }
 
     /**
-     * Starts a node that does not run, and does what one asks for that has lost something. It asks for a restart if it
-     * finds out only while it runs that it has forgotten something, and for an empty directory if that is damaged.
+     * Starts a stopped node and follows the advice of one that has lost data. A node asks for a restart if it notices
+     * the loss only while running, and for an empty directory if its own is damaged.
      */
     synchronized void tend(int which) {
         TestNode node = nodes.get(which);
@@ -611,12 +610,12 @@ final class TestCluster implements AutoCloseable {
         startAgain(which);
     }
 
-    /** Whether a node has asked for that since all were well. */
+    /** Whether a node has asked for such help since the cluster was last healthy. */
     boolean wasHelped() {
         return wasHelped;
     }
 
-    /** Ends whatever was done to the nodes, and starts those that do not run, but for those that are lost. */
+    /** Ends all faults and starts the stopped nodes, except the lost ones. */
     synchronized void repair() throws IOException, InterruptedException {
         healNetwork();
         for (TestNode node : nodes) {
@@ -639,9 +638,7 @@ final class TestCluster implements AutoCloseable {
         launch(which, arguments);
     }
 
-    /**
-     * Runs a command in the place of a node that is off, where it may be interrupted as a node may; returns the exit.
-     */
+    /** Runs a command in place of a stopped node, where it can be interrupted like a node. Returns the exit code. */
     int run(int which, String... arguments) throws IOException, InterruptedException {
         launch(which, List.of(arguments));
         return nodes.get(which).process.join(TIMEOUT);
@@ -658,7 +655,7 @@ final class TestCluster implements AutoCloseable {
         node.started(Jvm.start(network.enter(which), node.classPath, Main.class.getName(), all, arguments));
     }
 
-    /** What a node needs to join, from any other that runs. */
+    /** Gets an invitation for a node from any other running node. */
     private String invitation(int which) throws IOException {
         try (ClusterClient client = client(which)) {
             String replaces = nodes.get(which).replaces;
@@ -668,7 +665,10 @@ final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** Speaks to the cluster, but not in the name of one node. A lost node comes last, for it may be cut off. */
+    /**
+     * Returns an admin client for any node but {@code notThis}. A lost node is the last choice, as it may be
+     * partitioned.
+     */
     ClusterClient client(int notThis) throws IOException {
         TestNode chosen = null;
         for (int which : members) {
@@ -683,12 +683,12 @@ final class TestCluster implements AutoCloseable {
         return new ClusterClient(chosen.data());
     }
 
-    /** How the cluster calls a node. */
+    /** A node's address in the cluster. */
     String name(int node) {
         return network.address(node) + ":" + ClusterBootstrap.PORT;
     }
 
-    /** What the processes have said since their start. */
+    /** The output of all processes since they started. */
     String output() {
         StringBuilder text = new StringBuilder();
         for (int i = 0; i < MAX_NODES; i++) {
@@ -702,7 +702,7 @@ final class TestCluster implements AutoCloseable {
         return text.toString();
     }
 
-    /** Whether a rule of Byteman has struck anywhere. */
+    /** Whether a Byteman rule has fired on any node. */
     boolean fired(String rule) {
         return nodes.stream().anyMatch(node -> node.process != null && node.process.printed(Rule.FIRED + rule));
     }

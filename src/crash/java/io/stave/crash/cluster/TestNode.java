@@ -25,28 +25,28 @@ final class TestNode {
     final Path directory;
     final @Nullable Volume volume;
 
-    /** Of the release that it runs from its next start on. */
+    /** The class path for the node's next start. */
     String classPath;
 
-    /** The address of the node whose place it takes when it joins; empty if none. */
+    /** The address of the node that this one replaces when it joins, or an empty string. */
     String replaces = "";
 
-    /** Whether nobody starts it before all is healed. */
+    /** Whether the node stays down until the cluster is healed. */
     volatile boolean isLost;
 
-    /** Whether it is being removed or replaced, and so must not join anew. */
+    /** Whether the node is being removed or replaced, and so must not rejoin. */
     volatile boolean isLeaving;
 
-    /** How often it has lost what it had. */
+    /** How often the node has lost its data. */
     final AtomicInteger losses = new AtomicInteger();
 
-    /** Whether {@link #rot} has damaged what it has now. */
+    /** Whether {@link #rot} has corrupted its current data. */
     volatile boolean hasRotted;
 
-    /** Whether its disk has ever lied or damaged something. */
+    /** Whether its disk has ever skipped an fsync or corrupted data. */
     volatile boolean hadBadDisk;
 
-    /** What it was called when all were last well, and how often that has changed. */
+    /** Its id when the cluster was last healthy, and how often the id has changed. */
     private String lastName = "";
 
     private int renamings;
@@ -76,12 +76,12 @@ final class TestNode {
         return disk().resolve("copy");
     }
 
-    /** Where a test speaks to the rules that the server obeys; see {@link FaultSwitches} and {@link Steps}. */
+    /** The directory through which a test controls the server's rules; see {@link FaultSwitches} and {@link Steps}. */
     Path switches() {
         return directory.resolve("switches");
     }
 
-    /** Has a rule of {@code cluster.btm} strike; see {@link FaultSwitches}. */
+    /** Activates a {@code cluster.btm} rule; see {@link FaultSwitches}. */
     void turnOn(String name, long value) throws IOException {
         Path unused = Files.writeString(switches().resolve(name), String.valueOf(value));
     }
@@ -93,11 +93,11 @@ final class TestNode {
     }
 
     void started(Jvm next) {
-        paused = false; // The last one may have been killed while it was.
+        paused = false; // The previous process may have been killed while paused.
         process = next;
     }
 
-    /** Whether there is a process, which may be paused. */
+    /** Whether the node has a process, even a paused one. */
     boolean isAlive() {
         return process != null && process.isAlive();
     }
@@ -106,7 +106,7 @@ final class TestNode {
         return isAlive() && !paused;
     }
 
-    /** Whether its directory says that it has joined, and has not left. */
+    /** Whether, according to its directory, the node has joined and not left. */
     boolean isMember() {
         try {
             NodeFile file = NodeFile.read(NodeDirectory.of(data()));
@@ -116,13 +116,13 @@ final class TestNode {
         }
     }
 
-    /** What it is called in its cluster, which tells it from others that had its address; empty if it is in none. */
+    /** The node's id, which distinguishes it from earlier nodes at its address; empty if it is in no cluster. */
     String name() throws IOException {
         NodeFile file = NodeFile.read(NodeDirectory.of(data()));
         return file == null ? "" : file.self().toString();
     }
 
-    /** A node that has lost something joins again under a new name, and nobody would notice the loss. */
+    /** A node that has lost data rejoins under a new id, which would otherwise hide the loss. */
     void requireNoLoss() throws IOException {
         String now = name();
         if (!lastName.isEmpty() && !now.equals(lastName) && ++renamings > losses.get()) {
@@ -131,14 +131,14 @@ final class TestNode {
         lastName = now;
     }
 
-    /** A replica that the others find different is replaced, and nobody would notice that either. */
+    /** A diverged replica is replaced automatically, which would otherwise hide the divergence. */
     void requireNoDifference() {
         if (!hadBadDisk && hasSaid("differs from the majority", "is not that of the majority")) {
             throw new AssertionError("a node whose disk is sound has other data than the rest:\n" + process.output());
         }
     }
 
-    /** Whether it has got the data of its cluster, or has founded that. */
+    /** Whether the node has received its cluster's data or has bootstrapped the cluster. */
     boolean hasData() throws IOException {
         try (Stream<Path> snapshots = Files.list(NodeDirectory.of(data()).resolve("snapshots"))) {
             return snapshots.anyMatch(one -> one.getFileName().toString().startsWith("snapshot_"));
@@ -153,7 +153,7 @@ final class TestNode {
         return last != null && Stream.of(wordings).anyMatch(last.output()::contains);
     }
 
-    /** In how many lines its last process has said something. */
+    /** The number of output lines of its latest process that contain the text. */
     long timesSaid(String text) {
         Jvm last = process;
         List<String> lines = last == null ? List.of() : last.lines("");
@@ -174,7 +174,7 @@ final class TestNode {
         paused = false;
     }
 
-    /** Ends whatever was done to it, but does not start it. */
+    /** Ends all faults on the node without starting it. */
     void heal() throws IOException, InterruptedException {
         turnOff(FaultSwitches.NAMES.toArray(String[]::new));
         empty();
@@ -182,21 +182,21 @@ final class TestNode {
         isLost = false;
     }
 
-    /** Takes all the space that its disk has left. */
+    /** Fills the node's disk. */
     void fill() throws IOException {
         Volume.crowd(filler());
     }
 
-    /** Gives that space back. */
+    /** Frees that space. */
     void empty() throws IOException {
         Files.deleteIfExists(filler());
     }
 
-    /** Deletes all that it has; it does not run. */
+    /** Deletes all data of the stopped node. */
     void wipe() throws IOException {
         hasRotted = false;
         delete(data());
-        delete(copied()); // It would be of a node that is no member any more.
+        delete(copied()); // The copy would belong to a former member.
     }
 
     private static void delete(Path directory) throws IOException {
@@ -205,7 +205,7 @@ final class TestNode {
         }
     }
 
-    /** Keeps a copy of all that it has; it does not run. */
+    /** Copies all data of the stopped node. */
     void copy() throws IOException, InterruptedException {
         delete(copied());
         String command = "cp -a '" + data() + "' '" + copied() + "' && sync -f '" + copied() + "'";
@@ -219,13 +219,13 @@ final class TestNode {
         return Files.exists(copied());
     }
 
-    /** Has it go back to its copy; it does not run. */
+    /** Rolls the stopped node back to its copy. */
     void putBack() throws IOException {
         delete(data());
         Path unused = Files.move(copied(), data());
     }
 
-    /** Changes a bit wherever its files have some bytes, also while it runs. */
+    /** Flips a bit in every occurrence of these bytes in the node's files, even while it runs. */
     void rot(byte[] bytes) throws IOException {
         hasRotted = true;
         hadBadDisk = true;
@@ -240,11 +240,11 @@ final class TestNode {
                 }
             }
         } catch (NoSuchFileException | UncheckedIOException e) {
-            // The server has deleted a file meanwhile; the rest stays as it is.
+            // The server has deleted a file in the meantime; the rest is left unchanged.
         }
     }
 
-    /** Changes a bit in one of its files; it does not run. */
+    /** Flips a bit in one file of the stopped node. */
     void damage(SplittableRandom random) throws IOException {
         hadBadDisk = true;
         List<Path> files;
@@ -262,7 +262,7 @@ final class TestNode {
         System.out.println("damaged byte " + place + " of " + file);
     }
 
-    /** Adds what the server has said to a file, which a later one adds to. */
+    /** Appends the server's output to a file that is kept across restarts. */
     void keepOutput() throws IOException {
         Path log = directory.resolve("output");
         String before = Files.exists(log) ? Files.readString(log) : "";

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 final class Tokens {
 
     /**
-     * The last that was done with one.
+     * The latest state of a token.
      *
-     * @param at the node that alone may know of it; null when all have heard
-     * @param losses of that node at the time
+     * @param at the only node that may know of the change, or null once all do
+     * @param losses that node's number of data losses at the time
      */
     private record Token(
             String secret, boolean isGood, @Nullable TestNode at, int losses) {
@@ -51,11 +51,11 @@ final class Tokens {
                 cluster.did(NodeEvent.TOKEN);
             }
         } catch (IOException e) {
-            // The disk is full, and nobody has got the token.
+            // The disk is full, so no token was issued.
         }
     }
 
-    /** Deletes one that is good, if the node knows it. */
+    /** Deletes a valid token, if the node knows it. */
     void delete(int node, int which) {
         List<String> good =
                 tokens.keySet().stream().filter(name -> tokens.get(name).isGood).toList();
@@ -71,11 +71,11 @@ final class Tokens {
                 cluster.did(NodeEvent.TOKEN);
             }
         } catch (IOException e) {
-            tokens.remove(name); // Nobody knows whether it is gone.
+            tokens.remove(name); // It is unknown whether the token was deleted.
         }
     }
 
-    /** Waits until all members agree with what was done. */
+    /** Waits until all members reflect the token changes. */
     void judge() throws InterruptedException {
         tokens.values().removeIf(Token::mayBeForgotten);
         long start = System.nanoTime();

@@ -20,7 +20,7 @@ import java.util.SplittableRandom;
  */
 final class Client implements Runnable {
 
-    /** So few that all clients meet at each of them all the time. */
+    /** Few enough that all clients constantly contend for each key. */
     static final int KEYS = 12;
 
     private static final int BATCH_KEYS = 3;
@@ -108,7 +108,7 @@ final class Client implements Runnable {
         }
     }
 
-    /** Writes of neighbouring keys, all or none, on the condition that the first is as this client knows it. */
+    /** Writes neighbouring keys atomically, on the condition that the first has the version this client last saw. */
     private void batch(int first) {
         record Part(Kind kind, int key, long call) {}
         List<Part> parts = new ArrayList<>();

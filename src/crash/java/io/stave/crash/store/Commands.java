@@ -28,7 +28,7 @@ public final class Commands {
     private static final int MIN_RUN_MILLIS = 3_000;
     private static final int MAX_RUN_MILLIS = 15_000;
 
-    /** What says that the one who was asked for is not there at the moment, which is no failure of the command. */
+    /** Messages saying that the command's target is currently unavailable, which is not a failure. */
     private static final List<String> GONE = List.of(
             "a merge has just replaced", "the MANIFEST lists no segment", "is active", "no process has", "has no hint");
 
@@ -49,13 +49,12 @@ public final class Commands {
         this.store = scratch.resolve("store");
         this.view = Files.createDirectory(scratch.resolve("view"));
         this.random = new SplittableRandom(seed);
-        // The background merges enough; a thread that merges without end would leave no segment in place for as long as
-        // a command takes to start.
+        // Background merges are enough. A merge loop would replace each segment before a command could start.
         this.settings = Settings.of(store, Files.createDirectory(scratch.resolve("journals-0")), seed)
                 .withoutMerge();
     }
 
-    /** Arguments: how many seconds, the seed, one in how many commands, and a directory for everything. */
+    /** Arguments: duration in seconds, seed, command sampling interval, and a scratch directory. */
     public static void main(String[] arguments) throws Exception {
         try {
             Commands commands = new Commands(Path.of(arguments[3]), Long.parseLong(arguments[1]));
@@ -70,7 +69,7 @@ public final class Commands {
         }
     }
 
-    /** Shows the store read-only; returns whether that is possible. */
+    /** Mounts a read-only view of the store; returns false if that is not possible. */
     private boolean mount() throws IOException, InterruptedException {
         for (List<String> command : List.of(
                 List.of("mount", "--bind", store.toString(), view.toString()),
@@ -98,7 +97,7 @@ public final class Commands {
         for (int i = 0; i < all().size(); i += oneIn) {
             commands.add(all().get(i));
         }
-        // In a short run too, each has had an answer and a merge went by: until then it goes on when the time is over.
+        // Even a short run continues past the deadline until each command has succeeded and a merge has run.
         for (int epoch = 1; System.nanoTime() < deadline || !enough(commands, seen); epoch++) {
             Path journals = Files.createDirectory(scratch.resolve("journals-" + epoch));
             settings = settings.epoch(epoch, journals);
@@ -123,7 +122,7 @@ public final class Commands {
         return done.size() == commands.size() && !segments().containsAll(seen);
     }
 
-    /** The next in turn; of those only that have not been answered, if the time is over and there are any. */
+    /** Returns the next command in turn. After the deadline, prefers those that have not succeeded yet. */
     private List<String> next(List<List<String>> commands, boolean over) {
         List<String> command;
         do {
@@ -182,7 +181,7 @@ public final class Commands {
         return names;
     }
 
-    /** Runs a command; anything but an answer, or the word that the one asked for has gone, is a failure. */
+    /** Runs a command, which must succeed or report that its target is gone. */
     private void command(List<String> words) throws Exception {
         List<String> arguments = new ArrayList<>(words);
         List<String> segments = segments();

@@ -26,10 +26,10 @@ public final class DeviceFailure {
     private static final int MIN_RUN_MILLIS = 100;
     private static final int MAX_RUN_MILLIS = 500;
 
-    /** So long the threads go on with a store that has stopped: readers must not notice. */
+    /** How long the threads keep using a stopped store; readers must be unaffected. */
     private static final int AFTERMATH_MILLIS = 200;
 
-    /** What the store says, whichever errno the kernel chose: of a device without room Linux says ENOSPC, or EIO. */
+    /** The store's message regardless of errno: Linux reports a full device as ENOSPC or EIO. */
     private static final String FORCE = "fsync failed";
 
     private DeviceFailure() {}

@@ -34,10 +34,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Follower {
 
-    /** What it holds at the end, as {@link #fingerprint} puts it. */
+    /** Tags the final contents, as computed by {@link #fingerprint}. */
     static final String HOLDS = "HOLDS";
 
-    /** What it has done, for those who run it. */
+    /** Tags the summary of the follower's work. */
     static final String FOLLOWED = "FOLLOWED";
 
     private static final int LOOKING = 2;
@@ -65,7 +65,7 @@ public final class Follower {
         store = Stave.openReadOnly(path);
     }
 
-    /** Follows the store that the arguments name. */
+    /** Follows the store named by the arguments. */
     public static void main(String[] arguments) throws Exception {
         try {
             new Follower(arguments).follow();
@@ -120,10 +120,7 @@ public final class Follower {
         Run.print(Run.VIOLATION, where + ' ' + e + " at " + Arrays.toString(e.getStackTrace()));
     }
 
-    /**
-     * What it sees right after a refresh, on the thread that refreshed, has no later version than the refresh has
-     * reached.
-     */
+    /** Right after a refresh, the refreshing thread must see no version above the store's version. */
     private void refresh() throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         Seen seen = new Seen();
@@ -144,7 +141,7 @@ public final class Follower {
         }
     }
 
-    /** A new reader shows no earlier moment than the one before it did. */
+    /** A new reader must not show an earlier state than the previous one. */
     private void openAndClose() throws Exception {
         SplittableRandom random = new SplittableRandom(seed + 1);
         Seen seen = new Seen();
@@ -191,10 +188,10 @@ public final class Follower {
 
         void check(int key, @Nullable Entry entry) {
             if (entry == null) {
-                return; // deleted, or not put yet
+                return; // deleted, or not written yet
             }
-            long unused = Values.count(key, entry.value()); // whole, and this key's
-            Value now = new Value(entry.version(), Arrays.hashCode(entry.value())); // what is lent has no expiry
+            long unused = Values.count(key, entry.value()); // checks that the value is intact and belongs to this key
+            Value now = new Value(entry.version(), Arrays.hashCode(entry.value())); // a lent value has no expiry
             Value before = values.put(key, now);
             Follower.check(
                     before == null || now.version > before.version || now.equals(before),
@@ -213,12 +210,12 @@ public final class Follower {
         return random.nextInt(writers) * Values.KEY_STRIDE + random.nextInt(range);
     }
 
-    /** Returns whether the end has come. */
+    /** Pauses briefly and returns whether the run has ended. */
     private boolean pause(SplittableRandom random) throws InterruptedException {
         return end.await(random.nextInt(MAX_PAUSE_MILLIS), TimeUnit.MILLISECONDS);
     }
 
-    /** All keys with their versions and values, in one number. */
+    /** Returns a hash of all keys with their versions and values. */
     static String fingerprint(StaveReader store, int writers, int keys) {
         long present = 0;
         long hash = 0;
@@ -232,7 +229,7 @@ public final class Follower {
         return present + " keys, " + Long.toHexString(hash);
     }
 
-    /** What the merges have unlinked is not mapped any more, though it may take the collector to free what was lent. */
+    /** Checks that files deleted by merges are unmapped, which may take a garbage collection for lent values. */
     private static void unmapped() throws Exception {
         Path maps = Path.of("/proc/self/maps");
         for (int i = 0; Files.exists(maps) && i < 6_000; i++) {
@@ -255,7 +252,7 @@ public final class Follower {
                 }
             }
         } catch (IOException e) {
-            // As good as the end of the input.
+            // Equivalent to end of input.
         }
         Runtime.getRuntime().halt(ORPHAN);
     }

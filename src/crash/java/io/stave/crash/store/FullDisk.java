@@ -35,23 +35,21 @@ public final class FullDisk {
 
     private static final int ROUNDS = 3;
 
-    /** In this round another program takes what is left: the store is opened, emptied and filled again like that. */
+    /** In this round, another program fills the rest of the disk before the store is opened, emptied and refilled. */
     private static final int EXTERNALLY_FILLED_ROUND = 2;
 
-    /** So many writes are refused when another program takes the room by surprise. */
+    /** The number of rejected writes to wait for after another program suddenly fills the disk. */
     private static final int UNEXPECTED_REJECTIONS = 10;
 
-    /** One write in so many is forced: there is no crash here, and each force takes a while. */
+    /** Only one write in this many is synced, since fsyncs are slow and nothing crashes here. */
     private static final int SYNC_ONE_IN = 16;
 
-    /** The reader's, between two reads. */
+    /** The reader's pause between reads. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-    /**
-     * If the background has not merged anything for so long, it is busy elsewhere, or there is nothing to be merged.
-     */
+    /** If no background merge completes for this long, the merger is busy elsewhere or has nothing to merge. */
     private static final long REFUSED_FOR_GOOD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Path path;
@@ -61,7 +59,7 @@ public final class FullDisk {
     private final int longestValue;
     private final SplittableRandom random;
 
-    /** What was acknowledged: key number to the count of its newest value, and the value's length. */
+    /** The count and length of each key's newest acknowledged value, by key number. */
     private final Map<Integer, Long> acknowledged = new TreeMap<>();
 
     private final Map<Integer, Integer> lengths = new TreeMap<>();
@@ -69,7 +67,7 @@ public final class FullDisk {
     private volatile int nextKey;
     private long count;
 
-    /** Open, but for a moment: then the reader waits for the lock. */
+    /** Open except during a reopen, when the reader waits for the lock. */
     private Stave store;
 
     private final ReentrantLock opening = new ReentrantLock();
@@ -85,8 +83,8 @@ public final class FullDisk {
     }
 
     /**
-     * Arguments: file system, bytes of the volume, segment length, merge policy, longest value, seed, and a directory
-     * for the image.
+     * Arguments: file system, volume size in bytes, segment length, merge policy, maximum value length, seed, and a
+     * directory for the image.
      */
     public static void main(String[] arguments) throws Exception {
         Path scratch = Path.of(arguments[6]);
@@ -159,7 +157,7 @@ public final class FullDisk {
         verify();
     }
 
-    /** Another thread, which reads any key: it finds a value that was put there, or none, and never a failure. */
+    /** A thread that reads random keys. Each read must return a value that was written or nothing, and never fail. */
     private final class Reading implements AutoCloseable {
         private final Thread thread = new Thread(this::read, "reader");
         private volatile boolean ended;
@@ -183,7 +181,7 @@ public final class FullDisk {
                     } finally {
                         opening.unlock();
                     }
-                    LockSupport.parkNanos(PAUSE_NANOS); // or it would take a processor of its own
+                    LockSupport.parkNanos(PAUSE_NANOS); // or it would occupy a whole processor
                 }
             } catch (Throwable e) {
                 failure = e;
@@ -210,10 +208,7 @@ public final class FullDisk {
                 : WriteOptions.defaults();
     }
 
-    /**
-     * Puts new keys, and overwrites one in three, until the disk is full for good; returns how many new ones there was
-     * room for.
-     */
+    /** Puts new keys, overwriting one in three, until the disk stays full. Returns the number of new keys. */
     private int fill() {
         int filled = 0;
         long refusedSince = 0;
@@ -230,7 +225,8 @@ public final class FullDisk {
                 refusedSince = 0;
                 continue;
             }
-            // What was overwritten can be merged: by hand once, or in the background for as long as that goes on.
+            // Merging may reclaim overwritten values: once if manual, or for as long as background merges make
+            // progress.
             long merged = store.stats().merges().count();
             if (refusedSince == 0 || !byHand && merged != merges) {
                 refusedSince = System.nanoTime();
@@ -244,7 +240,7 @@ public final class FullDisk {
         }
     }
 
-    /** Puts a value of any length; returns whether there was room for it. */
+    /** Puts a value of random length and returns whether there was space. */
     private boolean put(int key) {
         int length = random.nextInt(Values.HEADER_LENGTH, longestValue);
         nextKey = Math.max(nextKey, key + 1);
@@ -258,9 +254,9 @@ public final class FullDisk {
         return true;
     }
 
-    /** Another program takes all that is left while the store still counts on it, and then gives it back. */
+    /** Simulates another program filling the disk while the store still assumes free space, and then releasing it. */
     private void surprise() throws IOException {
-        check(put(nextKey), "a put into a new store is refused"); // from now on it thinks that it knows
+        check(put(nextKey), "a put into a new store is refused"); // caches the free space
         Volume.crowd(others);
         int refused = 0;
         while (refused < UNEXPECTED_REJECTIONS) {
@@ -281,13 +277,13 @@ public final class FullDisk {
 
     private static void pause() {
         try {
-            TimeUnit.MILLISECONDS.sleep(1); // between two tries, for which there is no signal
+            TimeUnit.MILLISECONDS.sleep(1); // polls, as there is no signal to wait for
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }
     }
 
-    /** Deletes three keys of four, in any order, so that no segment dies as a whole. */
+    /** Deletes three in four keys in random order, so that no segment becomes entirely garbage. */
     private int empty() {
         List<Integer> keys = new ArrayList<>(acknowledged.keySet());
         Collections.shuffle(keys, new Random(random.nextLong()));
@@ -319,7 +315,7 @@ public final class FullDisk {
         }
     }
 
-    /** What takes the room. */
+    /** Lists the files that use the space. */
     private String files() {
         StringBuilder listing = new StringBuilder();
         try (Stream<Path> files = Files.list(path)) {

@@ -57,7 +57,7 @@ class FullDiskCrashIT {
         scratch.delete();
     }
 
-    /** A leader refuses puts before the disk is so full that the nodes would have to stop. */
+    /** A leader rejects puts before the disk is so full that the nodes would have to stop. */
     @Tag("long")
     @Test
     void clusterRefusesPutsInTimeAndResumes() throws Exception {

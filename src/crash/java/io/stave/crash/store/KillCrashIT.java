@@ -23,13 +23,13 @@ import org.junit.jupiter.api.Test;
 @Tag("proof")
 class KillCrashIT {
 
-    /** One kill in so many falls into the opening of the store. */
+    /** One kill in this many is aimed at the store's open. */
     private static final int OPENING_IN = 5;
 
-    /** Among so many kills one meets a store that is still being opened, however the load of the machine changes. */
+    /** With this many kills, at least one hits an open regardless of machine load. */
     private static final int MANY = 50;
 
-    /** In one run of so many the longer values lie in files of their own; no factor of what else is counted off. */
+    /** One run in this many stores longer values as blobs. Not a factor of the other sampling intervals. */
     private static final int LARGE_VALUES_IN = 3;
 
     private static final int MIN_RUN_MILLIS = 50;
@@ -50,7 +50,7 @@ class KillCrashIT {
         assertTrue(kills < MANY || killedInOpening > 0, "no kill fell into an opening");
     }
 
-    /** {@link Durability#OS} promises as much, as long as only the process dies. */
+    /** {@link Durability#OS} gives the same guarantee as long as only the process dies. */
     @Test
     void writesWithOsDurabilitySurviveSigkill() throws Exception {
         kill(Math.max(1, kills / 8), Durability.OS);
@@ -89,7 +89,7 @@ class KillCrashIT {
             child.await(Run.OPENING);
             long opening = System.nanoTime();
             if (whileOpening) {
-                // At once until that has met an opening, for the last one may have taken longer than this one will.
+                // Kill immediately until one kill has hit an open, since this open may be faster than the last.
                 Thread.sleep(killedInOpening == 0 ? 0 : random.nextLong(openMillis + 1));
             } else {
                 child.await(Run.READY);

@@ -17,15 +17,14 @@ import java.util.function.LongConsumer;
  */
 record LargeValue(long seed, long length) {
 
-    /** Bytes that are made at a time. */
+    /** The number of bytes generated at a time. */
     private static final int PIECE = 1 << 16;
 
-    /** How many chunks of so many bytes it has; the last one may be shorter. */
+    /** Returns the number of chunks; the last may be shorter. */
     int chunks(int chunkLength) {
         return Math.toIntExact((length + chunkLength - 1) / chunkLength);
     }
 
-    /** The bytes of one chunk. */
     ByteBuffer chunk(int index, int chunkLength) {
         long from = (long) index * chunkLength;
         ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(chunkLength, length - from));
@@ -33,7 +32,7 @@ record LargeValue(long seed, long length) {
         return chunk.flip();
     }
 
-    /** Fills a buffer with the bytes from {@code from} on, which is a multiple of 8. */
+    /** Fills a buffer with the bytes starting at {@code from}, which must be a multiple of 8. */
     private void fill(long from, ByteBuffer target) {
         ByteBuffer words = target.order(ByteOrder.LITTLE_ENDIAN);
         long word = from / Long.BYTES;
@@ -45,7 +44,7 @@ record LargeValue(long seed, long length) {
         }
     }
 
-    /** As SplittableRandom mixes: each word on its own, so that no part needs the one before it. */
+    /** Uses SplittableRandom's mixing function, so that each word can be computed independently. */
     private long word(long index) {
         long z = seed + index * 0x9E3779B97F4A7C15L;
         z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
@@ -53,7 +52,7 @@ record LargeValue(long seed, long length) {
         return z ^ (z >>> 31);
     }
 
-    /** All of it from front to back; tells how many bytes have been read whenever it goes to make more. */
+    /** Streams the whole value, and reports the bytes read so far whenever it generates more. */
     InputStream stream(LongConsumer read) {
         return new InputStream() {
             private final ByteBuffer piece = ByteBuffer.allocate(PIECE).limit(0);
@@ -86,7 +85,7 @@ record LargeValue(long seed, long length) {
         };
     }
 
-    /** The digest of all of it. */
+    /** Returns the digest of the whole value. */
     String digest() throws IOException {
         return digest(stream(read -> {}));
     }

@@ -27,18 +27,18 @@ import org.junit.jupiter.api.Test;
 @Tag("long")
 class LargeValueCrashIT {
 
-    /** Less than the value: nobody can hold it whole. */
+    /** Less than the value's size, so that it cannot be held in memory. */
     private static final List<String> LITTLE_MEMORY =
             List.of("-Xmx64m", "-XX:MaxDirectMemorySize=64m", "-XX:TieredStopAtLevel=4");
 
     private static final long DEFAULT_BYTES = 96L << 20;
 
-    /** A disk, a generator and a digest that together do less than this are broken. */
+    /** The lowest plausible combined throughput of disk, generator and digest. */
     private static final long BYTES_PER_SECOND = 8L << 20;
 
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
 
-    /** One byte more: the last chunk is a short one. */
+    /** The extra byte makes the last chunk a short one. */
     private final LargeValue value = new LargeValue(seed, Long.getLong("stave.crash.largeBytes", DEFAULT_BYTES) + 1);
 
     private final Duration patience = Jvm.TIMEOUT.plusSeconds(value.length() / BYTES_PER_SECOND);
@@ -86,7 +86,7 @@ class LargeValueCrashIT {
         });
     }
 
-    /** What a test does in its directory. */
+    /** A test that runs in a scratch directory. */
     private interface TestBody {
         void in(Path scratch) throws Exception;
     }
@@ -105,7 +105,7 @@ class LargeValueCrashIT {
         return Jvm.start(LargeValueWorkload.class, LITTLE_MEMORY, LargeValueWorkload.arguments(deed, store, value));
     }
 
-    /** Kills a child when it has said a word so often; returns the lines that begin so. */
+    /** Kills a child once it has printed a tag {@code times} times, and returns the lines with that tag. */
     private List<String> killHalfWay(Action deed, Path store, LargeValue value, String word, int times)
             throws Exception {
         try (Jvm child = start(deed, store, value)) {

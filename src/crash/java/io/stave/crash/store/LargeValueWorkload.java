@@ -23,25 +23,25 @@ import java.util.Random;
  */
 final class LargeValueWorkload {
 
-    /** A chunk of an upload was acknowledged: its index. */
+    /** Tags the index of an acknowledged upload chunk. */
     static final String SENT = "SENT";
 
-    /** A sixteenth of a stream has been read, and how many were before. */
+    /** Printed after each sixteenth of a stream, with the number of earlier parts. */
     static final String PART = "PART";
 
-    /** The chunks of a resumed upload that were there. */
+    /** Tags the chunks that a resumed upload already had. */
     static final String FOUND = "FOUND";
 
-    /** The digest of the value as a verified stream. */
+    /** Tags the digest of the value, read as a verified stream. */
     static final String STREAMED = "STREAMED";
 
-    /** The digest of the file it was transferred to. */
+    /** Tags the digest of the file that the value was transferred to. */
     static final String TRANSFERRED = "TRANSFERRED";
 
     /** How many parts a stream has. */
     static final int PARTS = 16;
 
-    /** What the key held before the upload. */
+    /** The key's value before the upload. */
     static final byte[] OLD = "old".getBytes(StandardCharsets.US_ASCII);
 
     private static final byte[] KEY = "large".getBytes(StandardCharsets.US_ASCII);
@@ -54,7 +54,7 @@ final class LargeValueWorkload {
         this.value = value;
     }
 
-    /** What a child is to do. */
+    /** The child's task. */
     enum Action {
         UPLOAD,
         RESUME,
@@ -66,7 +66,7 @@ final class LargeValueWorkload {
         return List.of(deed.name(), directory.toString(), "" + value.seed(), "" + value.length());
     }
 
-    /** Does a deed on the store in a directory, with a value of a seed and a length. */
+    /** Arguments: action, store directory, and the value's seed and length. */
     public static void main(String[] arguments) throws IOException {
         Path directory = Path.of(arguments[1]);
         LargeValue value = new LargeValue(Long.parseLong(arguments[2]), Long.parseLong(arguments[3]));
@@ -109,7 +109,7 @@ final class LargeValueWorkload {
         }
     }
 
-    /** In an order of the seed's: chunks may arrive in any. */
+    /** Sends the missing chunks in a seeded random order, since any order is allowed. */
     private void sendMissing(BlobUpload upload) {
         List<Integer> missing = new ArrayList<>();
         for (int i = 0; i < value.chunks(upload.chunkLength()); i++) {

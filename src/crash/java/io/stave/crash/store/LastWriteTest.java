@@ -75,7 +75,7 @@ class LastWriteTest {
         }
     }
 
-    /** Each in a process of its own. */
+    /** Each command runs in its own process. */
     @Tag("long")
     @Test
     void commandsSeeTheLastWriteOfAKilledWriter() throws Exception {

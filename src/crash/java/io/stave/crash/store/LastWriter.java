@@ -20,12 +20,11 @@ final class LastWriter {
 
     static final String KEY = "last";
 
-    /** So many writes, the last of which has this number as its value. */
+    /** The number of writes, which is also the value of the last one. */
     static final int WRITES = 3;
 
     private LastWriter() {}
 
-    /** Writes. */
     public static void main(String[] arguments) throws IOException {
         WriteOptions how = WriteOptions.defaults().durability(durability(arguments[1]));
         try (Stave store = Stave.open(Path.of(arguments[0]), Options.defaults().mergePolicy(MergePolicy.manual()))) {

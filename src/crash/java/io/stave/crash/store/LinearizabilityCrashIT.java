@@ -68,7 +68,7 @@ class LinearizabilityCrashIT {
         }
     }
 
-    /** One more reader, after the last crash. */
+    /** Adds a final read of every key after the last crash. */
     private static void look(Settings settings, List<Call> history) {
         try (Stave store = Stave.open(settings.store(), settings.options())) {
             for (int key = 0; key < Client.KEYS; key++) {

@@ -23,12 +23,12 @@ public final class PowerCuts {
     private static final int MIN_RUN_MILLIS = 50;
     private static final int MAX_RUN_MILLIS = 500;
 
-    /** So long the threads go on without a disk: time to see what was shown too early. */
+    /** How long the threads keep running without a disk, to expose writes that became visible too early. */
     private static final int AFTERMATH_MILLIS = 30;
 
     private static final String EIO = "fsync failed: Input/output error";
 
-    /** In so many cuts one falls into a force for certain: that is where the threads spend their time. */
+    /** With this many cuts, at least one hits an fsync, where the threads spend most of their time. */
     private static final int MANY = 20;
 
     private final String fileSystem;
@@ -108,7 +108,7 @@ public final class PowerCuts {
         orphans += found.strayFilesDeleted().size();
     }
 
-    /** Returns when the power was cut. */
+    /** Returns the time of the power cut. */
     private long runAndCut(Settings settings, Volume volume) throws Exception {
         try (Jvm child = Jvm.start(Workload.class, List.of(), settings.toArguments())) {
             child.await(Run.killableAfter(settings));

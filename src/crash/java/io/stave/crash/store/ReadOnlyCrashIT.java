@@ -69,7 +69,7 @@ class ReadOnlyCrashIT {
         scratch.delete();
     }
 
-    /** One writer, from its recovery to its end. */
+    /** Runs one writer process from recovery to exit. */
     private void life(Settings settings, Jvm reader) throws Exception {
         try (Jvm writer = Jvm.start(Workload.class, List.of(), settings.toArguments())) {
             writer.await(Run.READY);

@@ -22,10 +22,10 @@ final class Reader implements Runnable {
     private static final int HOT_KEYS = 24;
     private static final int PAUSE_MICROS = 50;
 
-    /** In the place of a version: the read failed. */
+    /** A placeholder version for a failed read. */
     private static final long UNREAD = -1;
 
-    /** The newest that was seen of a key, and whether the key was absent when it was looked at again. */
+    /** The newest value seen for a key, and whether a later read found the key absent. */
     private record Seen(long version, long count, boolean gone) {}
 
     private final Run run;
@@ -59,7 +59,9 @@ final class Reader implements Runnable {
         }
     }
 
-    /** Keys that are written together, in this order: none may be of an older batch than the key before it (I5). */
+    /**
+     * Reads the keys that are written together, in order. None may come from an older batch than the previous key (I5).
+     */
     private void lookAtFamily(int writer) {
         long batch = 0;
         for (int i = 0; i < Settings.BATCH_KEYS; i++) {
@@ -84,7 +86,7 @@ final class Reader implements Runnable {
             entry = read(key);
         } catch (StoreClosedException e) {
             throw e;
-        } catch (StaveException | InternalError e) { // the latter is what reading a mapped page of a lost disk ends in
+        } catch (StaveException | InternalError e) { // reading a mapped page of a failed disk throws InternalError
             run.error("read", e);
             return UNREAD;
         }

@@ -20,7 +20,7 @@ import java.util.SplittableRandom;
  */
 final class Snapshotter implements Runnable {
 
-    /** One entry in so many goes to the journal. */
+    /** One entry in this many is written to the journal. */
     private static final int SAMPLED = 16;
 
     private static final int PAUSE_MICROS = 2_000;
@@ -69,7 +69,7 @@ final class Snapshotter implements Runnable {
         }
     }
 
-    /** The versions of all keys. */
+    /** Returns the versions of all keys. */
     private Map<Integer, Long> walk(Snapshot snapshot) {
         Map<Integer, Long> versions = new LinkedHashMap<>();
         try (Snapshot.Cursor<Entry> entries = snapshot.entries()) {
@@ -98,7 +98,7 @@ final class Snapshotter implements Runnable {
         return Integer.parseInt(dots < 0 ? text : text.substring(0, dots));
     }
 
-    /** Keys that are written together have versions that follow each other, or are all absent (I5). */
+    /** Keys that are written together must have consecutive versions or all be absent (I5). */
     private void checkFamilies(Snapshot snapshot, Map<Integer, Long> versions) {
         for (int writer = 0; writer < run.settings.writers(); writer++) {
             int first = writer * Values.KEY_STRIDE + Settings.BATCH_BASE;

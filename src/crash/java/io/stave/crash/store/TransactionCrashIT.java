@@ -33,7 +33,7 @@ class TransactionCrashIT {
             List<String> committed;
             try (Jvm child = Jvm.start(Child.class, List.of(), List.of(directory.toString()))) {
                 child.await(Duration.ofMinutes(2), () -> child.lines(COMMITTED).size() >= 200, "200 transfers");
-                committed = child.lines(COMMITTED); // before the kill, which may cut a line short
+                committed = child.lines(COMMITTED); // before the kill, which may truncate a line
                 assertEquals(Jvm.KILLED, child.kill(), child::output);
             }
             try (Stave store = Stave.open(directory, OPTIONS)) {
@@ -47,7 +47,7 @@ class TransactionCrashIT {
         }
     }
 
-    /** Transfers money until it is killed, a thread fails, or the parent's end closes its standard input. */
+    /** Transfers money until it is killed, a thread fails, or the parent exits and closes its standard input. */
     static final class Child {
         private Child() {}
 

@@ -34,10 +34,10 @@ final class Writer implements Runnable {
     private static final int MAX_BURST = 12;
     private static final Duration LATER = Duration.ofDays(1000);
 
-    /** In the place of a length. */
+    /** A placeholder length for a delete. */
     private static final int DELETE = -1;
 
-    /** What a key holds; version 0 if it is absent. */
+    /** A key's expected state; version 0 if it is absent. */
     private record Known(long version, long count, int length) {
         static final Known ABSENT = new Known(0, 0, 0);
     }
@@ -66,9 +66,9 @@ final class Writer implements Runnable {
                 step(anyKey());
             }
         } catch (StoreFailedException e) {
-            run.stopped(e); // the operation under way stays open in the journal: nobody knows whether it happened
+            run.stopped(e); // the in-flight operation stays open in the journal, since its outcome is unknown
         } catch (InternalError e) {
-            run.error("writer", e); // what reading a mapped page of a lost disk ends in
+            run.error("writer", e); // thrown when reading a mapped page of a failed disk
         } catch (Exception | Error e) {
             run.violation("writer " + number + ' ' + e);
         }
@@ -99,7 +99,7 @@ final class Writer implements Runnable {
         }
     }
 
-    /** Some expire, but not while anybody looks. */
+    /** Some values get an expiry, but only after the test has ended. */
     private void put(int key) {
         int length = anyLength();
         long c = ++count;
@@ -108,7 +108,7 @@ final class Writer implements Runnable {
         apply(key, c, length, () -> store.put(Values.key(key), Values.value(key, c, length), how));
     }
 
-    /** Has the value that is there expire, or not any more. */
+    /** Sets or clears the expiry of the current value. */
     private void setExpiry(int key) {
         Known now = know(key);
         if (now.version != 0 && now.count != Values.UNKNOWN) {
@@ -141,7 +141,7 @@ final class Writer implements Runnable {
         }
     }
 
-    /** Needs no journal: it must not happen, and if it does, the verifier meets a count that nobody announced. */
+    /** Not journaled: the write must be rejected, and otherwise the verifier finds an unannounced count. */
     private void compareWithWrongVersion(int key) {
         Known now = know(key);
         try {
@@ -156,7 +156,7 @@ final class Writer implements Runnable {
         }
     }
 
-    /** Some asynchronous puts of different keys at once. */
+    /** Issues several concurrent asynchronous puts of different keys. */
     private void burst() {
         Map<Integer, CompletableFuture<Long>> futures = new LinkedHashMap<>();
         Map<Integer, Known> meant = new HashMap<>();
@@ -186,7 +186,8 @@ final class Writer implements Runnable {
     }
 
     /**
-     * Puts and deletes of different keys, all or none, on the condition that two of them are as this writer knows them.
+     * Puts and deletes different keys atomically, on the condition that two of them are in the state this writer
+     * expects.
      */
     private void batch() {
         Map<Integer, Integer> lengths = new LinkedHashMap<>();
@@ -199,7 +200,7 @@ final class Writer implements Runnable {
         apply(batch, lengths);
     }
 
-    /** The keys that are always written together; now and then in a batch that is a group of its own. */
+    /** Writes the keys that are always written together, occasionally in a batch large enough for its own group. */
     private void family() {
         Map<Integer, Integer> lengths = new LinkedHashMap<>();
         int length = random.nextInt(40) == 0 ? 40_000 : random.nextInt(Values.HEADER_LENGTH, 500);
@@ -209,7 +210,7 @@ final class Writer implements Runnable {
         apply(new Batch(), lengths);
     }
 
-    /** Adds the writes to the batch, and applies it; a wrong condition must keep it from being applied. */
+    /** Adds the writes to the batch and applies it. With a wrong condition, it must be rejected. */
     private void apply(Batch batch, Map<Integer, Integer> lengths) {
         long c = ++count;
         boolean wrong = random.nextInt(10) == 0;
@@ -224,7 +225,7 @@ final class Writer implements Runnable {
             }
         });
         if (wrong) {
-            // Needs no journal: what it would write carries a count that nobody has announced.
+            // Not journaled: if applied, it would leave an unannounced count.
             applyWrong(batch);
             return;
         }
@@ -282,7 +283,7 @@ final class Writer implements Runnable {
         }
     }
 
-    /** Carries out a write that the journal announces already; {@code length} is -1 for a delete. */
+    /** Executes a write that is already announced in the journal; {@code length} is -1 for a delete. */
     private void apply(int key, long c, int length, LongSupplier write) {
         long version;
         try {
@@ -309,7 +310,7 @@ final class Writer implements Runnable {
         return now != null ? now : know(key, store.getEntry(Values.key(key)));
     }
 
-    /** Compares what was read with what must be there; the first look at a key believes what it sees. */
+    /** Compares a read with the expected state. The first read of a key is accepted as is. */
     private Known know(int key, @Nullable Entry entry) {
         Known found = entry == null
                 ? Known.ABSENT
@@ -333,7 +334,7 @@ final class Writer implements Runnable {
         return number * Values.KEY_STRIDE + random.nextInt(range);
     }
 
-    /** Mostly short; now and then empty, longer than a segment, or too long to be copied into a group. */
+    /** Usually short; occasionally empty, longer than a segment, or too long to be copied into a group. */
     private int anyLength() {
         int choice = random.nextInt(10_000);
         if (choice < 500) {

@@ -11,9 +11,9 @@ public final class KnownErrors {
 
     private static final String ERROR = "\"error\":\"";
 
-    /** The codes that a status may have. */
+    /** The allowed error codes for each HTTP status. */
     public static final Map<Integer, Set<String>> HTTP = Map.of(
-            401, Set.of("UNAUTHORIZED"), // a node that joins does not know the tokens yet
+            401, Set.of("UNAUTHORIZED"), // a joining node does not know the tokens yet
             404, Set.of("KEY_NOT_FOUND"),
             409, Set.of(UNKNOWN, CROSS_SLOT),
             410, Set.of("CHANGES_LOST"),
@@ -22,7 +22,7 @@ public final class KnownErrors {
             503, Set.of("BUSY", "UNAVAILABLE", "NOT_READY"),
             507, Set.of("DISK_FULL"));
 
-    /** How errors of the Redis protocol begin, and the codes that mean the same. */
+    /** Redis error prefixes and their equivalent error codes. */
     public static final Map<String, String> REDIS = Map.of(
             "-TRYAGAIN", "BUSY",
             "-LOADING", "UNAVAILABLE",
@@ -33,7 +33,7 @@ public final class KnownErrors {
 
     private KnownErrors() {}
 
-    /** The code of an answer with a status; empty if it has none. */
+    /** Returns the error code of an HTTP response; empty if it has none. */
     public static String ofHttp(int status, String answer) {
         int start = answer.indexOf(ERROR) + ERROR.length();
         String code = start < ERROR.length() ? "" : answer.substring(start, answer.indexOf('"', start));
@@ -55,7 +55,7 @@ public final class KnownErrors {
         return code;
     }
 
-    /** The status that HTTP has for a code. */
+    /** Returns the HTTP status for an error code. */
     public static int status(String code) {
         return HTTP.entrySet().stream()
                 .filter(status -> status.getValue().contains(code))

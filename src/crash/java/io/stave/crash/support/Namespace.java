@@ -22,8 +22,8 @@ public final class Namespace {
     private static final List<String> UNSHARE = List.of("unshare", "-m", "--propagation", "private");
 
     /**
-     * Also gives it a network and processes of its own: all of them end with the first, however that ends, and with
-     * them the network.
+     * Also creates network and PID namespaces, so that all processes and the network end with the first process,
+     * however it exits.
      */
     public static final List<String> MACHINE =
             List.of("unshare", "-m", "--propagation", "private", "-n", "-p", "--fork", "--kill-child", "--mount-proc");
@@ -33,7 +33,7 @@ public final class Namespace {
 
     private Namespace() {}
 
-    /** Runs {@code main} to its end, which must be a good one, and prints what it has to say. */
+    /** Runs {@code main} to completion, asserts that it succeeds, and prints its output. */
     public static void run(Class<?> main, Duration patience, List<String> tools, String... arguments) throws Exception {
         require(tools);
         try (Jvm jvm = Jvm.start(UNSHARE, main, List.of(), Arrays.asList(arguments))) {
@@ -63,7 +63,7 @@ public final class Namespace {
         }
     }
 
-    /** Why there cannot be a {@link #MACHINE} here; null if there can. */
+    /** Returns why a {@link #MACHINE} cannot be created here, or null if it can. */
     public static @Nullable String obstacle(List<String> tools) throws IOException, InterruptedException {
         for (String tool : tools) {
             if (!installed(tool)) {

@@ -18,7 +18,7 @@ public final class Scratch {
         this.path = path;
     }
 
-    /** A new directory; {@code -Dstave.crash.dir=…} puts it on another file system. */
+    /** Creates a scratch directory; {@code -Dstave.crash.dir=…} puts it on another file system. */
     public static Scratch create(String name) throws IOException {
         Path parent = Files.createDirectories(
                 Path.of(System.getProperty("stave.crash.dir", "target/crash")).toAbsolutePath());
@@ -33,20 +33,17 @@ public final class Scratch {
         return path.resolve(name);
     }
 
-    /** A new directory in it. */
+    /** Creates a subdirectory. */
     public Path directory(String name) throws IOException {
         return Files.createDirectory(path.resolve(name));
     }
 
-    /**
-     * The test has not passed, this part of it; the first words say what went wrong and where to look, for those who
-     * see no more.
-     */
+    /** Wraps a failure. The message starts with what failed and where the evidence is, in case the rest is cut off. */
     public AssertionError failed(String which, Throwable e) {
         return new AssertionError(which + ", evidence in " + path + ": " + e, e);
     }
 
-    /** The test has passed. */
+    /** Deletes the directory after the test has passed. */
     public void delete() throws IOException {
         deleteAll(path);
     }

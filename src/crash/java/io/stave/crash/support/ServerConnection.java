@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
 /** An HTTP or Redis connection to a server that can be cut at any byte. */
 public final class ServerConnection implements AutoCloseable {
 
-    /** What is sent: a value and what stands around it. */
+    /** A request: a value and the text before and after it. */
     public record Request(String before, byte[] value, String after) {
         public Request(String text) {
             this(text, new byte[0], "");
         }
 
-        /** A request over HTTP about a key, which may have parameters behind it. */
+        /** Returns an HTTP request for a key, which may be followed by query parameters. */
         public static Request http(String verb, String key, byte[] value, String... headers) {
             StringBuilder head = new StringBuilder(verb + " /kv/" + escape(key) + " HTTP/1.1\r\nHost: localhost\r\n");
             for (String header : headers) {
@@ -43,7 +43,7 @@ public final class ServerConnection implements AutoCloseable {
             return http(verb, key, value.getBytes(ISO_8859_1), headers);
         }
 
-        /** A batch over HTTP, of operations as JSON has them. */
+        /** Returns an HTTP batch request for operations in JSON. */
         public static Request batch(String operations, String... headers) {
             Request request = http("POST", "", "[" + operations + "]", headers);
             return new Request(request.before.replace("/kv/", "/api/v1/batch"), request.value, "");
@@ -59,13 +59,13 @@ public final class ServerConnection implements AutoCloseable {
     }
 
     /**
-     * What came back.
+     * A response.
      *
-     * @param status of HTTP, for the Redis protocol too
-     * @param value null if there is none; of an array, that of the first element
-     * @param elements of an array
-     * @param error the code of an error as HTTP has it, for the Redis protocol too; empty if it is none, or has none
-     * @param headers of HTTP, with names in lower case
+     * @param status the HTTP status, or its equivalent for the Redis protocol
+     * @param value the value, or null; for an array, that of the first element
+     * @param elements the elements of an array
+     * @param error the HTTP error code, or its equivalent for the Redis protocol; empty if there is none
+     * @param headers the HTTP headers, with lower-case names
      */
     public record Answer(
             int status, byte @Nullable [] value, List<Answer> elements, String error, Map<String, String> headers) {
@@ -84,7 +84,7 @@ public final class ServerConnection implements AutoCloseable {
             return status == 404;
         }
 
-        /** Whether a node has taken the write by itself. */
+        /** Whether a node accepted the write on its own, for later hand-off. */
         public boolean isHandedOff() {
             return status == 202;
         }
@@ -93,12 +93,12 @@ public final class ServerConnection implements AutoCloseable {
             return error.equals(KnownErrors.UNKNOWN);
         }
 
-        /** Whether the condition of a write did not hold. */
+        /** Whether a write's condition failed. */
         public boolean isUnmet() {
             return status == 412;
         }
 
-        /** Whether keys that are not stored together were to be used together. */
+        /** Whether the request combined keys that are not stored together. */
         public boolean isCrossSlot() {
             return error.equals(KnownErrors.CROSS_SLOT);
         }
@@ -115,7 +115,7 @@ public final class ServerConnection implements AutoCloseable {
             return value == null ? "" : new String(value, ISO_8859_1);
         }
 
-        /** The version that a value has, or that a write was given; 0 if the answer does not tell it. */
+        /** Returns the version of the value or write, or 0 if the response has none. */
         public long version() {
             String tag = headers.get("etag");
             if (tag != null) {
@@ -134,22 +134,22 @@ public final class ServerConnection implements AutoCloseable {
 
     private static final int CONNECT_MILLIS = 1_000;
 
-    /** Hears how long each answer took. */
+    /** Receives each response with its timing. */
     public interface Listener {
         /**
-         * Judges an answer.
+         * Checks a response.
          *
-         * @param answer null if none came in time
+         * @param answer the response, or null after a timeout
          */
         void answered(Request request, @Nullable Answer answer, long start, long end);
     }
 
     private Listener listener = (request, answer, start, end) -> {};
 
-    /** What the server said last when it refused something. */
+    /** The server's most recent rejection message. */
     private String refusal = "";
 
-    /** Goes with each request over HTTP; empty if none is needed. */
+    /** Sent with each HTTP request; empty if none is needed. */
     private String token = "";
 
     private final InetSocketAddress server;
@@ -161,7 +161,7 @@ public final class ServerConnection implements AutoCloseable {
         this(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), http, 0);
     }
 
-    /** A connection that fails if an answer takes longer; 0 to wait for ever. */
+    /** Connects with a response timeout; 0 means none. */
     public ServerConnection(InetSocketAddress server, boolean http, int patienceMillis) throws IOException {
         this.server = server;
         this.http = http;
@@ -177,7 +177,7 @@ public final class ServerConnection implements AutoCloseable {
         }
     }
 
-    /** Shows a token from now on, unless it is empty. The connection is closed if the server does not take it. */
+    /** Authenticates with a token, unless it is empty. Closes the connection if the server rejects it. */
     public ServerConnection logIn(String secret) throws IOException {
         boolean isIn = false;
         try {
@@ -254,7 +254,7 @@ public final class ServerConnection implements AutoCloseable {
         return answer;
     }
 
-    /** Carries out commands together over the Redis protocol; the answer is that of {@code EXEC}. */
+    /** Executes commands in a Redis transaction and returns the reply to {@code EXEC}. */
     public Answer transaction(Request... commands) throws IOException {
         Answer begun = call("MULTI");
         if (!begun.isDone()) {
@@ -270,7 +270,7 @@ public final class ServerConnection implements AutoCloseable {
         return call("EXEC");
     }
 
-    /** Reads the next answer. */
+    /** Reads the next response. */
     public Answer read() throws IOException {
         return http ? readHttp() : readRedis();
     }
@@ -288,7 +288,7 @@ public final class ServerConnection implements AutoCloseable {
         }
     }
 
-    /** Sends the beginning of a request over a connection of its own, and is gone. */
+    /** Sends the start of a request on a separate connection, then disconnects. */
     public void leaveAfter(Request request, long length, SplittableRandom random) {
         try (ServerConnection other = new ServerConnection(server, http, 0)) {
             if (random.nextBoolean()) {
@@ -297,7 +297,7 @@ public final class ServerConnection implements AutoCloseable {
             other.token = token;
             other.send(request, length);
         } catch (IOException e) {
-            // The server was killed, which the next request meets too.
+            // The server was killed, which the next request will notice too.
         }
     }
 

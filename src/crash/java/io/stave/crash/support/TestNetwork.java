@@ -17,13 +17,13 @@ import java.util.stream.Collectors;
  */
 public final class TestNetwork implements AutoCloseable {
 
-    /** The number of this process, where the others are 0, 1, 2 and so on. */
+    /** This process's host number; the nodes are 0, 1, 2 and so on. */
     static final int CLIENTS = 200;
 
     private static final String NET = "10.77.0.";
     private static final String UNUSED_MAC_ADDRESS = "02:00:00:00:00:ff";
 
-    /** Processes that do nothing but keep a network namespace. */
+    /** Idle processes that keep the network namespaces alive. */
     private final List<Process> machines = new ArrayList<>();
 
     private final String net;
@@ -32,7 +32,7 @@ public final class TestNetwork implements AutoCloseable {
         this.net = net;
     }
 
-    /** A network in which a node may be cut off. */
+    /** Creates a network in which nodes can be partitioned. */
     public static TestNetwork isolated(int nodes) throws IOException {
         TestNetwork network = new TestNetwork(NET);
         run(
@@ -68,7 +68,7 @@ public final class TestNetwork implements AutoCloseable {
         return network;
     }
 
-    /** Addresses of the loopback interface that hardly anybody else uses. */
+    /** Uses loopback addresses that other processes are unlikely to use. */
     public static TestNetwork loopback() {
         long pid = ProcessHandle.current().pid();
         return new TestNetwork("127." + (1 + pid / 250 % 250) + "." + pid % 250 + ".");
@@ -78,7 +78,7 @@ public final class TestNetwork implements AutoCloseable {
         return net + (node + 1);
     }
 
-    /** A command that runs another one on the machine of a node. */
+    /** Returns the command prefix that runs a command in a node's network namespace. */
     public List<String> enter(int node) {
         return machines.isEmpty()
                 ? List.of()
@@ -94,17 +94,17 @@ public final class TestNetwork implements AutoCloseable {
         return "ip neigh replace " + address(node) + " lladdr " + hardware + " dev eth0 nud permanent";
     }
 
-    /** Loses what one node sends to another, without a word to either; the other direction stays. */
+    /** Silently drops packets from one node to another, in that direction only. */
     public void cut(int from, int to) throws IOException {
         run(enter(from), neighbour(to, UNUSED_MAC_ADDRESS));
     }
 
-    /** Has a node send no more than a slow line takes. */
+    /** Limits a node's outgoing bandwidth. */
     public void slow(int node, int kilobits) throws IOException {
         run(enter(node), "tc qdisc replace dev eth0 root tbf rate " + kilobits + "kbit burst 16kb latency 400ms");
     }
 
-    /** Has what a node sends to some others arrive later, as from another region. Not every kernel can do that. */
+    /** Delays a node's packets to some peers, as if they were in another region. Not every kernel supports this. */
     public void delay(int node, List<Integer> others, int millis) throws IOException {
         List<String> commands = new ArrayList<>(List.of(
                 "tc qdisc replace dev eth0 root handle 1: prio bands 4",
@@ -114,7 +114,7 @@ public final class TestNetwork implements AutoCloseable {
         run(enter(node), commands.toArray(String[]::new));
     }
 
-    /** Lets a node send to everybody again, as fast as it can. */
+    /** Removes all partitions and limits on a node's outgoing traffic. */
     public void heal(int node) throws IOException {
         List<String> commands = new ArrayList<>(List.of("tc qdisc del dev eth0 root 2>&- || true"));
         for (int other = 0; other < machines.size(); other++) {
@@ -141,7 +141,7 @@ public final class TestNetwork implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        if (!machines.isEmpty()) { // at once, for the next network has the same names
+        if (!machines.isEmpty()) { // immediately, since the next network reuses the names
             for (int node = 0; node < machines.size(); node++) {
                 run(List.of(), "ip link del node" + node);
             }

@@ -31,13 +31,15 @@ public final class Volume implements Closeable {
         this.mount = mount;
     }
 
-    /** Makes an empty ext4 or xfs of so many bytes in a sparse image file, and mounts it. */
+    /** Creates and mounts an empty ext4 or xfs of the given size in a sparse image file. */
     public static Volume format(String fileSystem, Path directory, long bytes)
             throws IOException, InterruptedException {
         return format(fileSystem, directory, bytes, "loop");
     }
 
-    /** The same where no power is cut: a force need not reach the disk below the image, which takes it milliseconds. */
+    /**
+     * As above, for tests without power cuts: an fsync need not reach the underlying disk, which takes milliseconds.
+     */
     public static Volume formatUnsafe(String fileSystem, Path directory, long bytes)
             throws IOException, InterruptedException {
         return format(fileSystem, directory, bytes, "loop,barrier=0");
@@ -48,7 +50,7 @@ public final class Volume implements Closeable {
         Path image = Files.createFile(directory.resolve("image"));
         run("truncate", "-s", String.valueOf(bytes), image.toString());
         if (fileSystem.equals("ext4")) {
-            // Nothing for root alone: it would have room of which no file system tells.
+            // Reserve no blocks for root, which would be space that the file system does not report.
             run("mkfs.ext4", "-q", "-F", "-m", "0", image.toString());
         } else {
             run("mkfs." + fileSystem, "-q", "-f", image.toString());
@@ -60,7 +62,7 @@ public final class Volume implements Closeable {
         return volume;
     }
 
-    /** Mounts an empty tmpfs of so many bytes. */
+    /** Mounts an empty tmpfs of the given size. */
     public static Volume tmpfs(Path directory, long bytes) throws IOException, InterruptedException {
         Path mountPoint = Files.createDirectory(directory.resolve("mnt"));
         Volume volume = new Volume(
@@ -79,17 +81,17 @@ public final class Volume implements Closeable {
     }
 
     /**
-     * Cuts the power: the file system ends as it is on its device, without its log being flushed. What was not forced
-     * is lost, and every later call fails.
+     * Simulates a power cut by shutting down the file system without flushing its log. Unsynced data is lost, and every
+     * later call fails.
      *
-     * @return the time of the monotonic clock just before; the cut itself follows within a millisecond
+     * @return the monotonic time just before the cut, which follows within a millisecond
      */
     public long cut() throws IOException, InterruptedException {
         Process xfsIo = new ProcessBuilder("xfs_io", "-x", mountPoint.toString())
                 .redirectErrorStream(true)
                 .start();
         try (OutputStream commands = xfsIo.getOutputStream()) {
-            TimeUnit.MILLISECONDS.sleep(20); // it is waiting for commands by now, so that the next one is not held up
+            TimeUnit.MILLISECONDS.sleep(20); // let it start waiting for commands, so that the next one runs without delay
             long before = System.nanoTime();
             commands.write("shutdown\nquit\n".getBytes(StandardCharsets.US_ASCII));
             commands.close();
@@ -101,7 +103,7 @@ public final class Volume implements Closeable {
         }
     }
 
-    /** Does what another program may do: takes all the room there is, to the last byte, for a file. */
+    /** Fills all free space with a file, as another program might. */
     public static void crowd(Path file) throws IOException {
         try (OutputStream out = Files.newOutputStream(file)) {
             for (int bytes = MAX_WRITE_BYTES; bytes >= MIN_WRITE_BYTES; ) {
@@ -117,7 +119,7 @@ public final class Volume implements Closeable {
         }
     }
 
-    /** Has the loop device write no more than a page at a time, until the unmount. */
+    /** Limits the loop device to one page per write until the unmount. */
     public void shortRequests() throws IOException, InterruptedException {
         String image = mountPoint.resolveSibling("image").toString();
         String device = Path.of(output("losetup", "-n", "-O", "NAME", "-j", image))
@@ -126,7 +128,7 @@ public final class Volume implements Closeable {
         Files.writeString(Path.of("/sys/block", device, "queue/max_sectors_kb"), "4");
     }
 
-    /** Unmounts. Fails if anybody still uses a file or a mapping there. */
+    /** Unmounts. Fails if a file or mapping there is still in use. */
     public void unmount() throws IOException, InterruptedException {
         for (int tries = 1; mounted; tries++) {
             try {
@@ -136,7 +138,7 @@ public final class Volume implements Closeable {
                 if (tries == UNMOUNT_TRIES) {
                     throw e;
                 }
-                System.gc(); // a mapping that was lent is left to the collector on Java 17
+                System.gc(); // on Java 17, only the garbage collector frees a lent mapping
                 TimeUnit.MILLISECONDS.sleep(50);
             }
         }

@@ -77,7 +77,7 @@ public final class Checkpoints {
      */
     public CheckpointReport take(StoreDirectory target, boolean link) {
         long started = System.nanoTime();
-        awaitKeydir.run(); // the live blobs are not known before
+        awaitKeydir.run(); // the live blobs are unknown until then
 
         oneAtATime.lock();
         try (CheckpointTarget into = CheckpointTarget.open(target, manifestEditor.manifest())) {

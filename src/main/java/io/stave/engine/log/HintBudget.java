@@ -31,7 +31,7 @@ final class HintBudget {
     private final Queue<Sealing> backlog = new ArrayDeque<>();
     private long backlogCost;
 
-    // Of the newest segment with records.
+    // The state of the newest segment with records.
     private long cost;
     private long bytes;
     private boolean rolled;

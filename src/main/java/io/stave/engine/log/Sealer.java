@@ -50,10 +50,11 @@ public final class Sealer {
     }
 
     /**
-     * Seals full segments and calls {@code sealed} for each. If one cannot be sealed, the later ones wait, because a
-     * sealed segment vouches for all before it. If there is no memory for the thread, all wait for the next call.
+     * Seals full segments and calls {@code sealed} for each. A failure holds back all later segments, because sealing
+     * one implies that all earlier ones are sealed. If the thread cannot be created for lack of memory, all wait for
+     * the next call.
      *
-     * @return completes when the attempt has ended, successfully or not
+     * @return a future that completes when the attempt ends, successfully or not
      */
     CompletableFuture<?> seal(List<SegmentAppender> inOrder, Consumer<SegmentAppender> sealed) {
         try {

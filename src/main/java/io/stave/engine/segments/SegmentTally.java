@@ -4,7 +4,7 @@ import io.stave.engine.format.segment.Segment;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAccumulator;
 
-/** The live and tombstone bytes of one segment and its earliest expiry, summed up while the keydir is loading. */
+/** A segment's live bytes, tombstone bytes and earliest expiry, accumulated while the keydir loads. */
 public final class SegmentTally {
     public final AtomicLong liveBytes = new AtomicLong();
     public final AtomicLong tombstoneBytes = new AtomicLong();

@@ -48,10 +48,10 @@ public final class StatsFile {
     private List<Object> lastValues = List.of();
 
     /**
-     * Creates it; nothing is written before {@link #start}.
+     * Creates an instance that writes nothing until {@link #start}.
      *
      * @param stats returns null while the keydir is loading
-     * @param room whether the disk has so many bytes for the file
+     * @param room tests whether the disk has room for a file of the given size
      */
     public StatsFile(
             StoreDirectory directory,

@@ -13,8 +13,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store that holds the result of applying the transactions of a {@link TransactionLog}. In a cluster it is a
- * {@link Replica}, which follows a Raft log; on a single server it is a {@link LocalReplica}, whose store is the log.
+ * The state machine: a store that holds the result of applying the transactions of a {@link TransactionLog}. In a
+ * cluster it is a {@link Replica}, which follows a Raft log; on a standalone server it is a {@link LocalReplica}, whose
+ * store is the log.
  *
  * <p>One thread at a time applies and commits transactions. Any thread may read.
  */
@@ -23,7 +24,7 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
     final QuotaUsage usage;
     private final BatchEncoder encoder;
 
-    /** The keys that expire next; null while there is no listener. */
+    /** Tracks upcoming expiries; null while there is no listener. */
     private final AtomicReference<@Nullable ExpiryTracker> expiries = new AtomicReference<>();
 
     AbstractReplica(TransactionLog log, Executor workers, Map<Namespace, Long> quotas, BatchEncoder encoder) {
@@ -32,7 +33,7 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
         this.encoder = encoder;
     }
 
-    /** Resets what is derived from the data after a store has been opened. Closes the store if that fails. */
+    /** Resets derived state after a store has been opened. Closes the store if that fails. */
     final Stave attach(Stave opened) {
         try {
             opened();
@@ -47,7 +48,7 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
         }
     }
 
-    /** {@return the keys that expire next} Tracking starts with the first call. */
+    /** {@return the expiry tracker, which the first call creates} */
     final ExpiryTracker watchExpiries(Supplier<ExpiryTracker> first) {
         return Objects.requireNonNull(expiries.updateAndGet(known -> known == null ? first.get() : known));
     }
@@ -57,8 +58,8 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
     }
 
     /**
-     * Runs an action under the lock that commits take. A single server applies and commits each batch within it: its
-     * writes count towards the quotas before they are in the store, so a recount in between would miss them.
+     * Runs an action under the commit lock. A standalone server applies and commits each batch within it: writes count
+     * towards the quotas before they are in the store, so a recount in between would miss them.
      */
     public final <T> T write(Supplier<T> action) {
         synchronized (usage) {
@@ -67,9 +68,9 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
     }
 
     /**
-     * Writes a round to the store as one atomic batch, and returns the number of records.
+     * Writes the applied transactions to the store as one atomic batch, and returns the number of records.
      *
-     * @param addition adds records that are not writes of the round
+     * @param addition adds further records to that batch
      */
     final int store(ApplyBatch done, Consumer<Batch> addition) {
         int records;
@@ -99,7 +100,7 @@ public abstract class AbstractReplica extends ReplicaReads implements AutoClosea
     /**
      * Starts a draft on the latest data.
      *
-     * @param now by the clock of the log
+     * @param now the current log time
      */
     public final TransactionDraft draft(long now) {
         ReplicaState known = state();

@@ -8,7 +8,7 @@ import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 
-/** Encodes the writes of a {@link ApplyBatch} as a batch for the store, and reuses its buffers for the next round. */
+/** Encodes the writes of an {@link ApplyBatch} as a store batch, reusing its buffers across batches. */
 final class BatchEncoder {
 
     private static final int INITIAL_LENGTH = 4096;

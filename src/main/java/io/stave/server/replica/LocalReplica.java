@@ -17,23 +17,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data of a single server. The store is the log: it orders the writes, assigns their versions and syncs them.
+ * The data of a standalone server. The store is the log: it orders the writes, assigns their versions and syncs them.
  *
- * <p>If the data comes from a cluster's backup, versions continue far above those of that cluster, at a fixed distance
- * from the store's own.
+ * <p>If the data comes from a cluster's backup, versions continue far above that cluster's, at a fixed offset from the
+ * store's own.
  */
 public final class LocalReplica extends AbstractReplica {
 
     private final Supplier<Stave> opener;
     private volatile Stave store;
 
-    /** The distance between the versions that clients see and those of the store; 0 unless the data is inherited. */
+    /** The offset between client-visible versions and the store's; 0 unless the data came from a cluster. */
     private volatile long versionOffset;
 
     // Confined to the writing thread.
     private @Nullable LocalApplyBatch round;
 
-    /** The version of the next record if the data is inherited; otherwise 0. */
+    /** The version of the next record if the data came from a cluster; otherwise 0. */
     private long nextVersion;
 
     /**
@@ -84,9 +84,9 @@ public final class LocalReplica extends AbstractReplica {
     }
 
     /**
-     * Applies a transaction in memory, within {@link #write}.
+     * Applies a transaction in memory. Call within {@link #write}.
      *
-     * @param now in milliseconds since 1970; must be the same until the next {@link #commit}
+     * @param now in epoch milliseconds; must not change until the next {@link #commit}
      */
     public Outcome apply(Transaction transaction, long now) {
         if (round == null) {
@@ -125,7 +125,7 @@ public final class LocalReplica extends AbstractReplica {
         try {
             store.close();
         } catch (StaveException e) {
-            // It is closed nevertheless.
+            // It is closed regardless.
         }
         store = openStore();
     }

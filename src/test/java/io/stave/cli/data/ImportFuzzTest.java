@@ -58,7 +58,7 @@ class ImportFuzzTest {
         assertTrue(put > FILES / 10 && refused > FILES / 10, put + " put, " + refused + " refused");
     }
 
-    /** A sample with a few bytes changed, taken out or put in, or bytes without any sense. */
+    /** Returns a sample with a few bytes changed, removed or inserted, or random bytes. */
     private static byte[] damaged(Random random) {
         StringBuilder file = new StringBuilder(new String(
                 SAMPLES.get(random.nextInt(SAMPLES.size())).getBytes(StandardCharsets.UTF_8),

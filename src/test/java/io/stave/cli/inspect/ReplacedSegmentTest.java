@@ -56,7 +56,7 @@ class ReplacedSegmentTest {
         assertTrue(Files.exists(store.resolve(HintFile.name(SEGMENT))), "a hint");
     }
 
-    /** Puts each key, which leaves nothing live in the segments before. */
+    /** Overwrites every key, leaving no live records in earlier segments. */
     private Stave write() {
         Stave open = Stave.open(store, Options.defaults().segmentLength(8192).mergePolicy(MergePolicy.manual()));
         for (int i = 0; i < 40; i++) {

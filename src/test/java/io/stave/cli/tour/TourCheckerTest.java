@@ -244,7 +244,7 @@ class TourCheckerTest {
         }
     }
 
-    /** Writes, and reports it if a kind is given. */
+    /** Writes a file's entry and, if a kind is given, logs the acknowledgement. */
     private void put(Ack.@Nullable Kind kind, int file, byte[] value) {
         store.put(name(file), new Entry(key(file), value, ++lastVersion));
         if (kind != null) {

@@ -62,7 +62,7 @@ class TourProcessTest {
         }
     }
 
-    /** Where nobody collects orphans, as in some containers, an ended one stays as a zombie. */
+    /** Where no process reaps orphans, as in some containers, an exited process remains a zombie. */
     private static boolean runs(ProcessHandle process) {
         try {
             return process.isAlive()

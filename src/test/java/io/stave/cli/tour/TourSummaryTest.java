@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class TourSummaryTest {
     private static final Style GLYPHS = new Style(false, true);
 
-    /** Of the 80 characters of a line two are for its indentation. */
+    /** 80 columns minus 2 for indentation. */
     private static final int WIDTH = 78;
 
     @Test

@@ -41,7 +41,7 @@ class TourTest {
     @TempDir
     static Path folder;
 
-    /** One good tour, which many tests look at. */
+    /** The result of one successful tour, shared by many tests. */
     private static Tour.Result result;
 
     @TempDir
@@ -262,7 +262,7 @@ class TourTest {
         }
     }
 
-    /** Opens stores that deny having ever heard of some keys. */
+    /** Returns an opener whose stores pretend that some keys are absent. */
     private static Tour.Opener forgetting(Set<String> names) {
         return (directory, options) -> {
             Stave real = Stave.open(directory, options);

@@ -124,7 +124,7 @@ class CheckpointBlobTest {
                 List.of(), target.list().stream().filter("MANIFEST"::equals).toList());
     }
 
-    /** A merge while a segment is active leaves the older record in a segment with a larger id. */
+    /** A merge while a segment is active leaves the older record in a segment with a higher id. */
     @Test
     void restoreUsesNewestReferenceInAnySegment() throws IOException {
         put(0, 1);
@@ -168,7 +168,7 @@ class CheckpointBlobTest {
         assertThrows(CorruptionException.class, () -> Restore.verified(target));
     }
 
-    /** The beginnings of a copy have another name, so they are never taken for the whole. */
+    /** A partial copy has a temporary name, so it is never mistaken for a complete one. */
     @Test
     void copyInterruptedByCrashIsRedone() throws IOException {
         put(0, 1);

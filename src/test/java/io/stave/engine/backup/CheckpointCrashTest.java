@@ -25,10 +25,10 @@ class CheckpointCrashTest extends CheckpointStores {
 
     private static final int RANDOM = 4;
 
-    /** From one state to the next that is tried. */
+    /** Stride between the crash states that are tried. */
     private static final int STEP = TestDepth.of(13, 1, 1);
 
-    /** After one of so many that are tried the next checkpoint is taken. */
+    /** One in this many tried states is followed by another checkpoint. */
     private static final int AGAIN = 5;
 
     @Test

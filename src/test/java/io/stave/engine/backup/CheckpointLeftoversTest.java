@@ -22,7 +22,7 @@ class CheckpointLeftoversTest extends CheckpointStores {
 
     private final SimulatedDirectory target = new SimulatedDirectory();
 
-    /** The target as a crash before the first such act leaves it. */
+    /** Returns the target as left by a crash just before the first matching operation. */
     private static SimulatedDirectory before(FileOp act, String suffix, Stave store, SimulatedDirectory target) {
         SimulatedDirectory[] crashed = new SimulatedDirectory[1];
         GateDirectory gate = new GateDirectory(target);
@@ -36,7 +36,7 @@ class CheckpointLeftoversTest extends CheckpointStores {
         return crashed[0];
     }
 
-    /** The ids of the new segments lie above all that the earlier checkpoint knows of. */
+    /** The new segments have higher ids than any that the earlier checkpoint knows. */
     @Test
     void leftoversOfNewCheckpointDoNotBreakThePrevious() throws IOException {
         write(0, 8);
@@ -49,7 +49,7 @@ class CheckpointLeftoversTest extends CheckpointStores {
         assertEquals(then, content(crashed));
     }
 
-    /** The store was restored itself, and has merged away what it was restored from. */
+    /** The store was itself restored, and has merged away the segments it was restored from. */
     @Test
     void leftoversOfOldCheckpointDoNotBlockTheNext() throws IOException {
         write(0, 10);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 /** Test fixture: a store with several segments, and target directories for its checkpoints. */
 abstract class CheckpointStores {
 
-    /** Nothing is merged but by the test. */
+    /** Manual merges only. */
     static final Options OPTIONS = Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
 
     final SimulatedDirectory disk = new SimulatedDirectory();
@@ -55,7 +55,7 @@ abstract class CheckpointStores {
         return StoreInternals.checkpoint(store, target);
     }
 
-    /** Writes keys from {@code first} on, some of which are deleted again. */
+    /** Writes keys starting at {@code first}, and deletes some of them. */
     static void write(Stave store, int first, int count) {
         for (int i = first; i < first + count; i++) {
             store.put(key(i), Keys.value(i, 700));
@@ -73,7 +73,7 @@ abstract class CheckpointStores {
         return ("key" + i).getBytes();
     }
 
-    /** What a store holds: keys, versions and the number in each value. */
+    /** Returns a store's keys with their versions and the number in each value. */
     static Map<String, String> content(Stave store) {
         Map<String, String> content = new TreeMap<>();
         try (Snapshot snapshot = store.snapshot()) {
@@ -85,7 +85,7 @@ abstract class CheckpointStores {
         return content;
     }
 
-    /** What a directory holds, opened for writing, of which nothing is seen in it afterwards. */
+    /** Opens a copy of the directory for writing and returns its contents. */
     static Map<String, String> content(SimulatedDirectory directory) {
         try (Stave opened = open(copyOf(directory))) {
             return content(opened);
@@ -96,7 +96,7 @@ abstract class CheckpointStores {
         return ReadOnlyEngine.open(directory, OPTIONS, true);
     }
 
-    /** A closed store that nothing of this one is in. */
+    /** Returns an unrelated, closed store. */
     static SimulatedDirectory another() {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave other = open(directory)) {

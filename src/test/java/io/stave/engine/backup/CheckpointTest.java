@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the content of checkpoints, file sharing with the store, and which targets are rejected. */
 class CheckpointTest extends CheckpointStores {
 
-    /** From one operation that fails to the next. */
+    /** Stride between the operations that are made to fail. */
     private static final int STEP = TestDepth.of(5, 1, 1);
 
     private final SimulatedDirectory target = new SimulatedDirectory();
@@ -126,7 +126,7 @@ class CheckpointTest extends CheckpointStores {
         Manifest merged = ManifestFile.read(own);
         assertTrue(
                 merged.segments().stream().allMatch(segment -> segment.storeId().equals(merged.storeId())));
-        // What a crash between the commit of the merge and the deletion of its inputs leaves.
+        // Simulate a crash between the merge's commit and the deletion of its inputs.
         SimulatedDirectory crashed = copyOf(own);
         for (String name : before.list()) {
             if (name.endsWith(".seg")) {
@@ -212,7 +212,7 @@ class CheckpointTest extends CheckpointStores {
         }
     }
 
-    // ---- where none is taken
+    // ---- rejected targets
 
     @Test
     void targetHoldingAnotherStoreIsRejected() {
@@ -237,7 +237,7 @@ class CheckpointTest extends CheckpointStores {
         assertEquals(before, content(written));
     }
 
-    /** Else the keys that were deleted there would be back, and versions would be given twice. */
+    /** Otherwise keys deleted in the target would reappear, and versions would be reused. */
     @Test
     void modifiedTargetIsRejectedEvenIfChangesAreGone() {
         store.put(key(1), key(1));
@@ -313,7 +313,7 @@ class CheckpointTest extends CheckpointStores {
         assertEquals(before, lost.list());
     }
 
-    // ---- what goes wrong
+    // ---- failures
 
     @Test
     void sourceCorruptionFailsAndKeepsPreviousCheckpoint() throws IOException {
@@ -361,8 +361,8 @@ class CheckpointTest extends CheckpointStores {
     }
 
     /**
-     * Whatever fails there once, the store goes on, the one before stays until the next is complete, and the next try
-     * works.
+     * After any single failure the store keeps working, the previous checkpoint stays valid until the next is complete,
+     * and a retry succeeds.
      */
     @Tag("proof")
     @Test

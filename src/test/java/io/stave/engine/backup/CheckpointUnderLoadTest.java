@@ -31,7 +31,7 @@ class CheckpointUnderLoadTest {
     private static final int WRITERS = 3;
     private static final int KEYS = 40;
 
-    /** How many are taken; more with {@code -Dstave.checkpoints=200}. */
+    /** Raise with {@code -Dstave.checkpoints=200}. */
     private static final int CHECKPOINTS = Integer.getInteger("stave.checkpoints", 6);
 
     private static final Options OPTIONS = Options.defaults()
@@ -56,7 +56,7 @@ class CheckpointUnderLoadTest {
             }
             try {
                 for (int i = 0; i < CHECKPOINTS; i++) {
-                    // Every third one into a new directory; the others carry on with what is there.
+                    // Every third checkpoint goes to a new directory; the others are incremental.
                     Path checkpoint = root.resolve("checkpoint-" + i / 3);
                     long[] before = new long[WRITERS];
                     for (int writer = 0; writer < WRITERS; writer++) {
@@ -78,8 +78,8 @@ class CheckpointUnderLoadTest {
     }
 
     /**
-     * Round {@code n} of a writer puts n under all its keys but one by a batch, and before that under the last one,
-     * alone: the first writer as a large value.
+     * In round {@code n}, a writer puts n under its last key (the first writer as a blob), and then under all its other
+     * keys in one batch.
      */
     private void write(Stave store, int writer) {
         for (long round = 1; !over.get(); round++) {

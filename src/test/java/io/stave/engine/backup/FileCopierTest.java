@@ -19,7 +19,7 @@ class FileCopierTest {
 
     private static final int WINDOWS = 4;
 
-    /** A close waits for the checkpoint under way: so that must not read a segment to its end first. */
+    /** Close waits for a running checkpoint, so that must not finish reading a segment first. */
     @Test
     void cancellationEndsVerificationWithinOneWindow() throws IOException {
         SimulatedDirectory source = new SimulatedDirectory();

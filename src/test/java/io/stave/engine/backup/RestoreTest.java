@@ -178,7 +178,7 @@ class RestoreTest {
     @Test
     void anyFlippedByteIsDetectedBeforeRestoreWrites() throws IOException {
         storeWithCheckpoint();
-        // Copies, so that the store keeps its own.
+        // Restore a copy, so that the store's own files stay intact.
         Path copy = root.resolve("copy");
         Stave.restore(checkpoint, copy);
         for (Path file : Stream.concat(segments(copy).stream(), Stream.of(copy.resolve(ManifestFile.NAME)))
@@ -206,7 +206,7 @@ class RestoreTest {
         assertThrows(StoreIOException.class, () -> Stave.restore(root.resolve("nowhere"), restored));
     }
 
-    /** The writer puts zeros ahead of itself, and the store has them mapped (I9). */
+    /** The writer zero-fills ahead of the log, and the store has those bytes mapped (I9). */
     @Test
     void openingACheckpointDoesNotTruncateSharedFiles() throws IOException {
         try (Stave store = Stave.open(storePath, OPTIONS)) {

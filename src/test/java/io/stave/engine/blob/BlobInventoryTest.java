@@ -121,7 +121,7 @@ class BlobInventoryTest extends BlobStore {
         assertEquals(List.of(), blobs());
     }
 
-    /** Even where nothing is left of its upload: what else it stands for only a newer release knows. */
+    /** Even if the upload's blob is gone: only a newer release knows what else the journal means. */
     @Test
     void journalOfNewerFormatIsRejected() throws IOException {
         BlobUpload upload = store.beginUpload(KEY);
@@ -141,7 +141,7 @@ class BlobInventoryTest extends BlobStore {
         beginAnew();
     }
 
-    /** It has an id that was never reserved here. */
+    /** Its id was never reserved in this store. */
     @Test
     void blobOfAnotherStoreIsRejected() throws IOException {
         closeStore();

@@ -73,7 +73,7 @@ class BlobMisuseTest extends BlobStore {
         assertArrayEquals(bytes(1, 10), store.get(KEY));
     }
 
-    /** Its file is gone, and only the clock has said that it might go. */
+    /** The blob file was deleted only because the clock said it had expired. */
     @Test
     void expiredBlobNeverReadsWrongDataIfClockGoesBack() {
         store.put(KEY, bytes(1, 3000), WriteOptions.defaults().timeToLive(Duration.ofSeconds(1)));

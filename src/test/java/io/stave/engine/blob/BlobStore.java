@@ -37,19 +37,18 @@ abstract class BlobStore {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /** As many bytes, which the seed decides. */
+    /** Returns pseudo-random bytes determined by the seed. */
     static byte[] bytes(int seed, int length) {
         byte[] bytes = new byte[length];
         new Random(seed).nextBytes(bytes);
         return bytes;
     }
 
-    /** The names of the blobs. */
     List<String> blobs() throws IOException {
         return directory.list().stream().filter(name -> name.endsWith(".blob")).toList();
     }
 
-    /** The names of the journals of uploads. */
+    /** Returns the names of the upload journals. */
     List<String> uploads() throws IOException {
         return directory.list().stream()
                 .filter(name -> name.endsWith(".upload"))
@@ -61,19 +60,18 @@ abstract class BlobStore {
         open();
     }
 
-    /** Closes the store, so that its files can be looked at. */
+    /** Closes the store, so that its files can be inspected. */
     void closeStore() {
         store.close();
         assertEquals(List.of(), directory.leaks());
         directory = directory.afterCrash(CrashState.everything());
     }
 
-    /** Opens it again. */
     void open() {
         store = Engine.open(directory, options, true);
     }
 
-    /** The power fails, and the store is opened again on what is left. */
+    /** Simulates a power failure and reopens the store. */
     void crash(CrashState state) {
         SimulatedDirectory after = directory.crash(state);
         forget();
@@ -81,7 +79,7 @@ abstract class BlobStore {
         store = Engine.open(directory, options, true);
     }
 
-    /** Closes the store of a machine that has no power. */
+    /** Closes a crashed store, ignoring failures. */
     private void forget() {
         try {
             store.close();

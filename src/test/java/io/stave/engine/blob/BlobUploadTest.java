@@ -87,7 +87,7 @@ class BlobUploadTest extends BlobStore {
         assertNull(store.get(KEY));
     }
 
-    /** The two differ by the polynomial of the checksum. */
+    /** The two chunks differ by the CRC polynomial. */
     @Test
     void chunkWithCollidingChecksumStillReplacesTheOld() {
         byte[] first = bytes(1, CHUNK);
@@ -190,7 +190,7 @@ class BlobUploadTest extends BlobStore {
         assertArrayEquals(Arrays.copyOf(VALUE, CHUNK), store.get(KEY));
     }
 
-    /** As long as an entry, and nothing but zeros: read as one, it would take chunk 0 away. */
+    /** The torn entry is full-length and all zeros; if parsed, it would remove chunk 0. */
     @Test
     void tornJournalEntryIsIgnored() throws IOException {
         BlobUpload upload = store.beginUpload(KEY);
@@ -210,7 +210,7 @@ class BlobUploadTest extends BlobStore {
         }
     }
 
-    /** Both its files could be back after a power failure, when its blob has been given up. */
+    /** A power failure could bring back both of the upload's files after its blob was released. */
     @Test
     void committedUploadDoesNotReappearAfterOverwrite() {
         try (BlobUpload upload = store.beginUpload(KEY)) {
@@ -223,7 +223,7 @@ class BlobUploadTest extends BlobStore {
         assertEquals(List.of(), store.uploads());
     }
 
-    /** Its chunks were acknowledged, and its journal is gone with the commit, whose names are forced. */
+    /** The chunks were acknowledged, and the commit durably deletes the journal. */
     @Test
     void commitIsSyncedRegardlessOfDurability() {
         try (BlobUpload upload = store.beginUpload(KEY)) {
@@ -288,7 +288,7 @@ class BlobUploadTest extends BlobStore {
         assertTrue(point > 3);
     }
 
-    /** Closes the store; returns whether nothing has failed. */
+    /** Closes the store and returns whether that succeeded. */
     private static boolean closes(Stave store) {
         try {
             store.close();
@@ -298,7 +298,7 @@ class BlobUploadTest extends BlobStore {
         }
     }
 
-    /** Returns whether the commit was acknowledged; counts the chunks that were. */
+    /** Returns whether the commit was acknowledged, and counts the acknowledged chunks. */
     private static boolean upload(Stave store, int[] acknowledged) {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             for (int i = 0; i < 4; i++) {

@@ -136,7 +136,7 @@ class UploadFailureTest extends BlobStore {
         GateDirectory.Rule failing = gate.fail(FileOp.WRITE, name -> name.endsWith(".upload"), new IOException("EIO"));
         assertThrows(StoreIOException.class, () -> upload.write(0, ByteBuffer.wrap(second)));
         gate.remove(failing);
-        // The second try breaks off when the bytes are on the disk and the entry is not.
+        // The second attempt fails after the data is on disk but before the journal entry is.
         boolean[] written = {false};
         gate.rule((act, name, position, length) -> {
             written[0] |= act == FileOp.FORCE && name.endsWith(".blob");
@@ -154,7 +154,7 @@ class UploadFailureTest extends BlobStore {
         quietClose(begun);
     }
 
-    /** The bytes of the second are there by then, and the length of the first would be believed. */
+    /** Otherwise the second write's bytes would be read with the first write's length. */
     @Test
     void chunkIsAbsentAfterFailedOverwrite() {
         Stave begun = gated(true);
@@ -176,7 +176,7 @@ class UploadFailureTest extends BlobStore {
         begun.close();
     }
 
-    /** Nobody knows whether its record is there after the crash. */
+    /** It is unknown whether the record survives the crash. */
     @Test
     void putWithFailedFsyncLeavesOldOrNewValue() {
         Stave begun = gated(true);
@@ -237,7 +237,7 @@ class UploadFailureTest extends BlobStore {
         try {
             begun.resumeUpload(upload.id()).abort();
         } catch (IllegalArgumentException e) {
-            // As it should be: there is none.
+            // Expected: there is none.
         }
         assertArrayEquals(bytes(1, CHUNK), begun.get(KEY));
         begun.close();

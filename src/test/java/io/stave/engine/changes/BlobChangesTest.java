@@ -142,7 +142,7 @@ class BlobChangesTest {
         assertTrue(output.contains("too large: blob29, too large: blob40, last"), output);
     }
 
-    /** Follows a blob that is a little smaller than its heap, and one that is larger. */
+    /** Follows the changes of one blob slightly smaller than the heap and one larger. */
     static final class SmallHeap {
         public static void main(String[] args) throws IOException {
             try (Stave store = Stave.open(

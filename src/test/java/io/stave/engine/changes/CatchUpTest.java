@@ -108,7 +108,7 @@ class CatchUpTest {
         }
     }
 
-    /** Each place that a search lists is an object, so allocated bytes count how often records are listed. */
+    /** A search allocates an object per listed location, so allocated bytes measure how often records are listed. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void costPerChangeDoesNotGrow(boolean merged) {

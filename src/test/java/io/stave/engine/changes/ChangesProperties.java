@@ -74,7 +74,7 @@ class ChangesProperties {
         life.end();
     }
 
-    /** What a key had after some version; a delete has no value. */
+    /** A key's state as of a version; a delete has no value. */
     private record Written(
             long version, String key, @Nullable Integer value, long expiry) {}
 
@@ -89,7 +89,7 @@ class ChangesProperties {
         private Stave store;
         private int number;
 
-        /** What had expired by this time may be gone for good, though the clock was set back. */
+        /** Values that had expired by this time may be gone for good, even if the clock was set back. */
         private long latest = clock.millis();
 
         private boolean otherProcess;
@@ -133,7 +133,7 @@ class ChangesProperties {
             }
         }
 
-        /** When time passes, nothing is left that is not forced. */
+        /** Syncs everything, then advances the clock. */
         private void go(long millis) {
             StoreInternals.periodicSync(store).mark();
             clock.advance(millis);
@@ -191,7 +191,7 @@ class ChangesProperties {
             }
         }
 
-        /** What was not forced may be lost: the newest writes, from some version on. */
+        /** A crash may lose a suffix of the unsynced writes. */
         private void crash() {
             resuming.crashed = true;
             readers.forEach(Reader::closeBeside);
@@ -229,7 +229,7 @@ class ChangesProperties {
             return state;
         }
 
-        /** Without what is deleted or has expired. */
+        /** Omits deleted and expired keys. */
         private Map<String, Integer> alive(Map<String, Written> state) {
             Map<String, Integer> alive = new TreeMap<>();
             state.forEach((key, write) -> {
@@ -265,7 +265,7 @@ class ChangesProperties {
             return Integer.parseInt(new String(value).trim());
         }
 
-        /** Applies each change at once, and opens a new cursor from its token for every few. */
+        /** Applies each change immediately, and resumes from its token with a new cursor every few changes. */
         private final class Resuming {
             private final Map<String, Written> copy = new TreeMap<>();
             private @Nullable String token;
@@ -314,17 +314,17 @@ class ChangesProperties {
             }
         }
 
-        /** Keeps a copy of the store up to date, and remembers only that and a version. */
+        /** Maintains a copy of the store, keeping only that copy and a version. */
         private final class Reader {
             private Map<String, Written> copy = new TreeMap<>();
             private long version;
 
-            /** By how much the clock went on since it had all there was. */
+            /** Time elapsed since this reader was last caught up. */
             private long away;
 
             private boolean fresh = true;
 
-            /** The store as another process has opened it, which follows the writer. */
+            /** A read-only store that follows the writer, as in another process. */
             private @Nullable ReadOnlyStave beside;
 
             void read(int most) {
@@ -360,7 +360,7 @@ class ChangesProperties {
                     for (int i = 0; i < most; i++) {
                         Change change = changes.next(Duration.ZERO);
                         if (changes.version() > version) {
-                            // All until here is complete, and what was returned just now is behind it.
+                            // The copy is complete up to this version; the change just returned comes after it.
                             version = changes.version();
                             copy = new TreeMap<>(next);
                             compare();
@@ -386,7 +386,7 @@ class ChangesProperties {
                         : few(version);
             }
 
-            /** Needs many searches for few changes. */
+            /** Returns a cursor with a tiny window, which needs many searches for few changes. */
             private Changes.Cursor few(long after) {
                 try (Changes.Cursor unused = store.changes(new byte[0]).after(after)) {
                     StoreChanges.Store changes = StoreInternals.changes(store);

@@ -68,7 +68,7 @@ class ChangesTest {
         return text.getBytes();
     }
 
-    /** What there is by now, as "key=value" or "-key". */
+    /** Drains the available changes, as "key=value" or "-key". */
     private static List<String> take(Changes.Cursor changes) {
         List<String> taken = new ArrayList<>();
         for (Change change = changes.next(Duration.ZERO); change != null; change = changes.next(Duration.ZERO)) {
@@ -235,7 +235,7 @@ class ChangesTest {
         }
     }
 
-    /** Deletes that were forgotten are of keys that this reader does not have. */
+    /** The dropped deletes only concern keys that this reader never had. */
     @Test
     void cursorFromZeroGetsAllKeysDespiteDroppedDeletes() {
         try (Stave store = open(directory)) {
@@ -276,7 +276,7 @@ class ChangesTest {
         }
     }
 
-    /** As while a server opens its store. */
+    /** This can happen while a server opens its store. */
     @Test
     void briefClockJumpDropsNoTombstones() {
         long now = clock.millis();
@@ -327,7 +327,10 @@ class ChangesTest {
         }
     }
 
-    /** It carries what it does not know along as if these were other stores, and its merges keep no deletes. */
+    /**
+     * An older release preserves unknown MANIFEST entries as if they were other stores', and its merges retain no
+     * deletes.
+     */
     @Test
     void openByOlderReleaseIsReportedAsLostChanges() throws IOException {
         long version;
@@ -346,7 +349,7 @@ class ChangesTest {
         }
     }
 
-    /** The same content with the next generation, and without a keydir. */
+    /** Returns the same MANIFEST with the next generation and without a keydir. */
     private static byte[] nextOfOlderRelease(byte[] manifest) {
         ByteBuffer file = ByteBuffer.wrap(manifest).order(ByteOrder.LITTLE_ENDIAN);
         int end = manifest.length - 4;

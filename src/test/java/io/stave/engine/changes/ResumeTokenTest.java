@@ -58,7 +58,7 @@ class ResumeTokenTest {
         }
     }
 
-    /** Returns a copy of the directory, closed or as a crash leaves it, and goes on in another copy. */
+    /** Returns a copy of the directory after a clean close or a crash, and reopens the store on another copy. */
     private SimulatedDirectory restart(boolean clean) {
         if (clean) {
             store.close();
@@ -70,7 +70,7 @@ class ResumeTokenTest {
 
     private void open(SimulatedDirectory next) {
         store.close();
-        clock.advance(1); // gives the opening an epoch id of its own
+        clock.advance(1); // gives this open its own epoch id
         disk = next;
         store = Engine.open(disk, options, true);
     }

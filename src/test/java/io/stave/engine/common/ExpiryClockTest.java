@@ -123,7 +123,7 @@ class ExpiryClockTest {
         assertEquals(RecordFormat.NO_EXPIRY, ExpiryClock.millis(null));
     }
 
-    /** Zero says in a record that there is no expiry, so it must not come from an instant or a sum. */
+    /** In a record, zero means no expiry, so no instant or sum may map to it. */
     @Test
     void unixEpochIsAValidExpiry() {
         assertEquals(-1, ExpiryClock.millis(Instant.EPOCH));

@@ -98,7 +98,9 @@ class ParallelTest {
         assertEquals(2, e.getSuppressed().length);
     }
 
-    /** Nobody may go on as if nothing were running: what runs may be writing where others are about to unmap. */
+    /**
+     * The caller must not proceed while parts are running: they may be writing to memory that is about to be unmapped.
+     */
     @Test
     void waitsForRunningPartsAfterOutOfMemory() {
         Thread caller = Thread.currentThread();

@@ -51,7 +51,7 @@ class RecoverableErrorsTest {
     void listen() {
         LOG.setLevel(Level.INFO);
         LOG.addHandler(handler);
-        LOG.setUseParentHandlers(false); // what is provoked here is nothing for the log of the build
+        LOG.setUseParentHandlers(false); // keeps the provoked errors out of the build log
     }
 
     @AfterEach
@@ -88,7 +88,7 @@ class RecoverableErrorsTest {
         assertEquals(4, lines.size(), lines::toString);
     }
 
-    /** A probe that keeps all writes away would otherwise never see one succeed. */
+    /** Otherwise a readiness probe that blocks all writes would never see one succeed. */
     @Test
     void failingStateTimesOut() {
         errors.failed(Work.WRITES, cause);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class StoreLogTest {
 
-    /** As the platform's own does when it is to write its first line and there are no file descriptors left. */
+    /** The JDK's default handler throws if there are no file descriptors left when it logs its first line. */
     @Test
     void failingLogHandlerDoesNotAffectTheCaller() {
         AtomicInteger told = new AtomicInteger();

@@ -74,7 +74,7 @@ class WorkerTest {
         for (int t = 0; t < 4; t++) {
             givers.add(Background.start(() -> {
                 for (int i = 0; i < 500; i++) {
-                    // Each waits for its own, so that the worker falls asleep all the time.
+                    // Wait for each task, so that the worker keeps going idle.
                     CompletableFuture<Integer> done = new CompletableFuture<>();
                     worker.execute(() -> done.complete(ran.incrementAndGet()));
                     get(done);
@@ -144,7 +144,7 @@ class WorkerTest {
         assertTrue(closer.join());
     }
 
-    /** A callback that was interrupted sets the flag again, as it should; the thread is ours all the same (I13). */
+    /** An interrupted callback rightly restores the flag, but the store's thread must keep running (I13). */
     @Test
     void survivesTaskThatSetsTheInterruptFlag() throws Exception {
         CompletableFuture<Thread> first = new CompletableFuture<>();

@@ -17,7 +17,7 @@ import java.util.function.LongFunction;
 /** Checks many corrupted stores in parallel and counts the outcomes. A failure identifies its case. */
 final class DamageCampaign {
 
-    /** A single case that takes so long hangs. */
+    /** A case that runs this long is considered hung. */
     private static final long TIMEOUT_SECONDS = 600;
 
     private static final int THREADS = Runtime.getRuntime().availableProcessors();
@@ -30,7 +30,7 @@ final class DamageCampaign {
     private final Map<Verdict, AtomicLong> reads = counters();
     private final Map<Verdict, AtomicLong> writes = counters();
 
-    /** The cases from {@code from} up to {@code to}, that one not included. */
+    /** Covers the cases from {@code from} (inclusive) to {@code to} (exclusive). */
     DamageCampaign(String what, long from, long to, LongFunction<DamagedStore> cases) {
         this.what = what;
         this.cases = cases;
@@ -47,15 +47,15 @@ final class DamageCampaign {
         return counters;
     }
 
-    /** What one thread is at. */
+    /** The case that a thread is running. */
     private static final class Progress {
         volatile long number;
         volatile long since = System.nanoTime();
     }
 
     /**
-     * Judges them all; one in {@code readEvery} is opened for reading too, and one in {@code goOnEvery} is used
-     * further.
+     * Checks all cases. One in {@code readEvery} is also opened read-only, and one in {@code goOnEvery} is used further
+     * after the open.
      */
     DamageCampaign run(int readEvery, int goOnEvery) {
         ExecutorService executor = Executors.newFixedThreadPool(THREADS, body -> {

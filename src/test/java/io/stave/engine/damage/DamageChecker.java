@@ -36,13 +36,10 @@ final class DamageChecker {
 
     private static final Set<String> LOCK_FILES = Set.of("LOCK", "OWNER");
 
-    /**
-     * What an open may take of the heap for the small stores that are judged: no length is believed that was not
-     * verified.
-     */
+    /** Heap allocation limit for opening these small stores; catches an open that trusts an unverified length. */
     private static final long MAX_HEAP_BYTES = 64L << 20;
 
-    /** What became of a damaged store. */
+    /** The outcome of opening a damaged store. */
     enum Verdict {
         REFUSED,
         CUT,
@@ -62,9 +59,7 @@ final class DamageChecker {
         this.oldest = store.rolledBack() ? 0 : image.log().vouchedFor(image, store.files());
     }
 
-    /**
-     * Opens it for reading beside a writer that is not there; that forces what it shows, and changes nothing at all.
-     */
+    /** Opens the store read-only, with no writer running. That fsyncs what it exposes but must modify nothing. */
     Verdict read() {
         SimulatedDirectory disk = store.disk();
         Verdict verdict;
@@ -84,8 +79,8 @@ final class DamageChecker {
     }
 
     /**
-     * Opens it like a large store, which serves from its hints. Damage that an eager open refuses may then show only
-     * when a key is read, but no wrong value ever does.
+     * Opens the store like a large one, which serves from its hints. Damage that an eager open rejects may then surface
+     * only when a key is read, but never as a wrong value.
      */
     void readFromHints() {
         SimulatedDirectory disk = store.disk();
@@ -98,9 +93,9 @@ final class DamageChecker {
     }
 
     /**
-     * Opens it for writing.
+     * Opens the store for writing.
      *
-     * @param goesOn whether to go on with what was opened, or to mend what was refused
+     * @param goesOn whether to keep using a store that opened, or to undo the damage of one that was rejected
      */
     Verdict write(boolean goesOn) {
         SimulatedDirectory disk = store.disk();
@@ -136,7 +131,7 @@ final class DamageChecker {
         return verdict(state, sight);
     }
 
-    /** Opens it where it lies on the real file system, for both. */
+    /** Opens the store on the real file system, both read-only and for writing. */
     Verdict real(Path path) throws IOException {
         Map<String, byte[]> before = contents(path);
         Verdict verdict;
@@ -185,7 +180,7 @@ final class DamageChecker {
         return state < image.states().size() - 1 ? Verdict.CUT : Verdict.AS_BEFORE;
     }
 
-    /** Files that cannot be read give I/O errors. */
+    /** Makes the unreadable files fail with I/O errors. */
     StoreDirectory guarded(SimulatedDirectory disk) {
         if (store.unreadable().isEmpty()) {
             return disk;
@@ -200,13 +195,13 @@ final class DamageChecker {
         return guarded;
     }
 
-    /** The newest state that this may be; there must be one. */
+    /** Returns the newest state that matches the observation, and fails if there is none. */
     private int state(ObservedState sight) {
         demand(!touched.contains("MANIFEST") || store.rolledBack(), "a MANIFEST is believed that is not the store's");
         sight.damaged().forEach((key, e) -> {
             if (e instanceof CorruptionException corruption) {
                 checkNames(corruption);
-                // A value that an older MANIFEST brings back may lie in a file that was given up since.
+                // A value restored by an older MANIFEST may be in a file that has since been deleted.
                 demand(
                         touched.contains(corruption.file())
                                 || (store.rolledBack() && corruption.actual().equals("no file")),
@@ -252,7 +247,7 @@ final class DamageChecker {
         }
         demand(e instanceof StoreIOException, "refused with " + e);
         String message = String.valueOf(e.getMessage());
-        // A reader takes a missing blob for one that a writer has given up meanwhile.
+        // A reader assumes that a missing blob was just deleted by a writer.
         boolean gone = message.contains(".blob is gone")
                 && (store.rolledBack()
                         || touched.stream()
@@ -264,8 +259,8 @@ final class DamageChecker {
     }
 
     /**
-     * Files without which there is no store; and segments, blobs and uploads from elsewhere, which prove that something
-     * is in the wrong place.
+     * Whether the file is essential to the store, or is a foreign segment, blob or upload, which shows that files are
+     * misplaced.
      */
     private boolean matters(String file) {
         return file.equals("MANIFEST")
@@ -294,7 +289,7 @@ final class DamageChecker {
         demand(disk.leaks().isEmpty(), "not given back: " + disk.leaks());
     }
 
-    /** With the bytes back in place all is there again. */
+    /** Checks that all data is back once the original bytes are restored. */
     private void checkMended(SimulatedDirectory refused) {
         SimulatedDirectory disk = refused.afterCrash(CrashState.everything());
         for (String file : store.files().keySet()) {
@@ -321,7 +316,10 @@ final class DamageChecker {
         }
     }
 
-    /** A merge loses nothing, and keeps what is damaged where it is; writes go on, and put right what they replace. */
+    /**
+     * Checks that a merge loses nothing and leaves damaged records in place, and that writes succeed and replace
+     * damaged values.
+     */
     private void goOn(Stave open, ObservedState sight) {
         open.merge();
         demandSame(sight, ObservedState.of(open, image.keys()), "after a merge");

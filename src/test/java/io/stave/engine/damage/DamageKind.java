@@ -181,7 +181,7 @@ enum DamageKind {
 
     abstract void to(DamagedStore store, SplittableRandom random);
 
-    /** Any file, segments and hints before others. */
+    /** Picks a random file. */
     private static String any(DamagedStore store, SplittableRandom random) {
         return one(List.copyOf(store.image().files().keySet()), random);
     }
@@ -220,7 +220,7 @@ enum DamageKind {
         });
     }
 
-    /** The same file with the next version in its header, which verifies. */
+    /** Returns the file with the next format version in its header, and a valid checksum. */
     static byte[] newer(byte[] file) {
         byte[] newer = file.clone();
         if (newer.length >= FileHeader.LENGTH) {
@@ -231,7 +231,7 @@ enum DamageKind {
         return newer;
     }
 
-    /** One, two or three of them, drawn from a seed. */
+    /** Applies one to three kinds of damage, chosen by the seed. */
     static DamagedStore drawn(StoreImage image, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         DamagedStore store = new DamagedStore(image);

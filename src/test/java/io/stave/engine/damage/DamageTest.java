@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class DamageTest {
 
     private static final long CASES = Long.getLong("stave.damage.cases", TestDepth.of(300, 10_000, 1_000_000));
-    /** Odd, so that each bit of a byte has its turn. */
+    /** Odd, so that every bit position of a byte is hit. */
     private static final int BIT_STEP = TestDepth.of(31, 1, 1);
 
     private static final int LENGTH_STEP = TestDepth.of(5, 1, 1);
@@ -34,7 +34,7 @@ class DamageTest {
     private static final long SEED = Long.getLong("stave.damage.seed", 1);
     private static final long ONLY = Long.getLong("stave.damage.case", -1);
 
-    /** So many are counted together. */
+    /** Cases per reported tally. */
     private static final long ROUND = 100_000;
 
     private static final List<StoreImages> LARGE = List.of(
@@ -47,8 +47,8 @@ class DamageTest {
             StoreImages.LARGE_BLOBS);
 
     /**
-     * One case in so many damages {@link StoreImages#LONG_SEGMENTS}, which takes as long as some dozen others; no
-     * factor of what else is counted off.
+     * One case in this many damages {@link StoreImages#LONG_SEGMENTS}, which takes as long as dozens of others. Not a
+     * factor of the other sampling intervals.
      */
     private static final int LONG_SHARE = 49;
 
@@ -57,10 +57,7 @@ class DamageTest {
         Silence.enable();
     }
 
-    /**
-     * Of the hints, the MANIFEST, the segments, the blobs and the journals of uploads, and of the files that decide
-     * nothing.
-     */
+    /** Covers hints, the MANIFEST, segments, blobs, upload journals and non-essential files. */
     @ParameterizedTest
     @EnumSource(names = {"SMALL_CLOSED", "SMALL_CRASHED", "SMALL_BLOBS"})
     void noBitFlipOrTruncationYieldsWrongData(StoreImages small) {
@@ -96,7 +93,7 @@ class DamageTest {
         }
     }
 
-    /** Else what is asked of {@link StoreImages#LONG_SEGMENTS} would not be there. */
+    /** Guards the properties that other tests expect of {@link StoreImages#LONG_SEGMENTS}. */
     @Test
     void longSegmentsImageIsLargeEnough() {
         StoreImage image = StoreImages.LONG_SEGMENTS.get();

@@ -36,17 +36,17 @@ final class DamagedStore {
         return files;
     }
 
-    /** The files that give an I/O error when they are opened or read. */
+    /** Returns the files that fail with an I/O error when opened or read. */
     Set<String> unreadable() {
         return unreadable;
     }
 
-    /** Whether the MANIFEST is an older one. */
+    /** Whether the MANIFEST was replaced with an older one. */
     boolean rolledBack() {
         return rolledBack;
     }
 
-    /** The files that are not what they were, missing ones and new ones among them. */
+    /** Returns the modified, missing and added files. */
     Set<String> touched() {
         Set<String> touched = new TreeSet<>(unreadable);
         files.forEach((file, bytes) -> {
@@ -66,7 +66,7 @@ final class DamagedStore {
         });
     }
 
-    /** Makes the file so long, shorter or with zeros at its end. */
+    /** Truncates or zero-extends the file to the given length. */
     DamagedStore length(String file, int length) {
         return change("make " + file + " " + length + " bytes long", file, bytes -> Arrays.copyOf(bytes, length));
     }
@@ -111,7 +111,7 @@ final class DamagedStore {
         return this;
     }
 
-    /** On a disk of its own. */
+    /** Returns a new simulated disk with the damaged files. */
     SimulatedDirectory disk() {
         SimulatedDirectory disk = image.copy();
         boolean deleted = false;
@@ -127,7 +127,7 @@ final class DamagedStore {
         return deleted ? disk.afterCrash(CrashState.everything()) : disk;
     }
 
-    /** In a directory of the real file system. */
+    /** Writes the damaged files to a real directory. */
     void saveTo(Path path) throws IOException {
         Files.createDirectories(path);
         for (Map.Entry<String, byte[]> file : files.entrySet()) {

@@ -39,7 +39,7 @@ class ManifestRollbackTest {
         }
     }
 
-    /** Each close gives reserved ids back, so what was created later lies above what the older one knows. */
+    /** Each close releases the reserved ids, so files created later exceed the older MANIFEST's ceiling. */
     @Test
     void manifestOfEarlierCleanCloseIsRejected() {
         StoreImage image = new StoreImageBuilder()
@@ -89,7 +89,10 @@ class ManifestRollbackTest {
         assertEquals("no file", e.actual());
     }
 
-    /** What cannot be told: nothing in the files says that they were listed once. It is a state of before, whole. */
+    /**
+     * This is undetectable: the files do not record that they were once listed. The result is a consistent earlier
+     * state.
+     */
     @Test
     void manifestOfSameSessionYieldsAnEarlierState() {
         StoreImage image = new StoreImageBuilder()
@@ -104,7 +107,7 @@ class ManifestRollbackTest {
         assertEquals(Verdict.CUT, new DamageChecker(rolledBack(image, 0)).write(false));
     }
 
-    /** Sequences above the ceiling cannot be, whatever was given out. */
+    /** No valid log has sequences above the ceiling. */
     @Test
     void manifestWithCeilingBelowTheLogIsRejected() {
         StoreImage image = new StoreImageBuilder()

@@ -42,7 +42,7 @@ class MisplacedFilesTest {
         return new DamagedStore(image);
     }
 
-    /** What the open for writing is refused with, or null; both opens are judged. */
+    /** Checks both kinds of open, and returns the exception from the open for writing, or null. */
     private static @Nullable StaveException refusal(DamagedStore store) {
         Verdict read = new DamageChecker(store).read();
         Verdict written = new DamageChecker(store).write(true);
@@ -85,7 +85,7 @@ class MisplacedFilesTest {
         assertEquals(null, refusal(store().put("foreign hint", hint(FIRST), other.file(hint(FIRST)))));
     }
 
-    /** As from a copy of the store that was taken while it was open, and was recovered. */
+    /** Such a hint comes from a copy that was taken of the open store and then recovered. */
     @Test
     void hintOfShorterVersionOfSegmentIsNotUsed() throws IOException {
         StoreImage longer = new StoreImageBuilder()
@@ -161,7 +161,7 @@ class MisplacedFilesTest {
                 null, refusal(store().unreadable("OWNER").unreadable("STATS").unreadable("RESERVE")));
     }
 
-    /** A copy under another name proves nothing; it is cleared away like anything that a crash may have left. */
+    /** A renamed copy proves nothing, so it is deleted like any crash leftover. */
     @Test
     void unlistedCopyUnderAnotherIdIsDeleted() {
         assertEquals(null, refusal(store().put("copy", SegmentNames.segment(3), image.file(FIRST))));
@@ -169,7 +169,7 @@ class MisplacedFilesTest {
         assertEquals(null, refusal(store().put("garbage", SegmentNames.segment(-1), new byte[500])));
     }
 
-    /** No crash puts it there, so it is not the store's to delete; and something must be wrong. */
+    /** No crash can leave such a file, so the store must not delete it, and something is wrong. */
     @Test
     void unlistedForeignSegmentFailsOpenAndIsKept() {
         assertCorrupt(
@@ -187,7 +187,7 @@ class MisplacedFilesTest {
         assertEquals(name, e.file());
     }
 
-    /** The store would start empty, and clear away all data as if a crash had left it. */
+    /** Otherwise the store would start empty and delete all data as crash leftovers. */
     @Test
     void manifestOfAnotherEmptyStoreIsRejected() {
         StoreImage empty = new StoreImageBuilder().open().close().end("empty");

@@ -26,7 +26,7 @@ import java.util.TreeMap;
  */
 record ObservedState(Map<Integer, ModelValue> held, Map<Integer, StaveException> damaged) {
 
-    /** Asks for each key. */
+    /** Looks up each key. */
     static ObservedState of(StaveReader store, Set<Integer> keys) {
         Map<Integer, ModelValue> held = new TreeMap<>();
         Map<Integer, StaveException> damaged = new TreeMap<>();
@@ -43,7 +43,7 @@ record ObservedState(Map<Integer, ModelValue> held, Map<Integer, StaveException>
         return new ObservedState(held, damaged);
     }
 
-    /** Walks over all, and past what is damaged. */
+    /** Iterates over all entries, skipping damaged ones. */
     static Map<Integer, ModelValue> walk(Stave store, Set<Integer> keys) {
         Map<Integer, ModelValue> held = new TreeMap<>();
         Map<ByteBuffer, Integer> numbers = new HashMap<>();
@@ -73,8 +73,8 @@ record ObservedState(Map<Integer, ModelValue> held, Map<Integer, StaveException>
     }
 
     /**
-     * Whether a walk over keys in order shows what asking for each has shown, and no key twice; less only where a
-     * damaged segment has no hint either.
+     * Whether an ordered scan agrees with the point lookups and repeats no key. It may return fewer keys only if a
+     * damaged segment also lacks its hint.
      */
     boolean isInOrder(StaveReader store) {
         Map<ByteBuffer, ModelValue> expected = new HashMap<>();
@@ -107,7 +107,7 @@ record ObservedState(Map<Integer, ModelValue> held, Map<Integer, StaveException>
         return new ModelValue(entry.version(), entry.value(), expiry == null ? 0 : expiry.toEpochMilli());
     }
 
-    /** Whether all that can be seen is as in this state. */
+    /** Whether all readable keys match the given state. */
     boolean isOf(Map<Integer, ModelValue> state) {
         if (damaged.isEmpty()) {
             return held.equals(state);

@@ -50,7 +50,7 @@ class OpenStoreDamageTest {
         return ObservedState.of(store, image.keys());
     }
 
-    /** Each bit of each sealed segment, flipped and flipped back. */
+    /** Flips and restores each bit of each sealed segment. */
     private int flipEveryBit(StaveReader store) throws IOException {
         int found = 0;
         for (String file : image.files(".seg")) {
@@ -75,7 +75,6 @@ class OpenStoreDamageTest {
         return found;
     }
 
-    /** So many bits have the records that can be read. */
     private int bitsOfLiveRecords() {
         return image.contents().entrySet().stream()
                 .mapToInt(e -> 8
@@ -100,7 +99,7 @@ class OpenStoreDamageTest {
         }
     }
 
-    /** Keys 20, 21 and 22 lie in one segment, half of which is dead. */
+    /** Keys 20, 21 and 22 share one segment, half of which is garbage. */
     private Stave threeAndDead() {
         Stave store = Engine.open(disk, StoreImageBuilder.OPTIONS, true);
         for (int round = 0; round < 2; round++) {
@@ -144,8 +143,7 @@ class OpenStoreDamageTest {
     }
 
     /**
-     * A hint is made of what was noted when the records were written, so the damage stays what it is: one record that
-     * cannot be read.
+     * The hint is built from metadata collected at write time, so the damage stays limited to one unreadable record.
      */
     @Test
     void corruptionInActiveSegmentAffectsOneRecord() throws IOException {

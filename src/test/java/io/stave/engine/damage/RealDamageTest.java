@@ -59,13 +59,13 @@ class RealDamageTest {
         }
     }
 
-    /** The same cases as on the simulated directory, a few of them. */
+    /** Runs a sample of the cases from the simulated directory. */
     @Test
     void randomCorruptionNeverYieldsWrongData() throws IOException {
         EnumSet<Verdict> seen = EnumSet.noneOf(Verdict.class);
         for (long number = 0; number < CASES; number++) {
             DamagedStore damaged = DamageKind.drawn(StoreImages.values()[(int) (number % 6)].get(), number);
-            if (damaged.unreadable().isEmpty()) { // root reads everything
+            if (damaged.unreadable().isEmpty()) { // root can read any file
                 Path path = temporary.resolve("case " + number);
                 damaged.saveTo(path);
                 try {
@@ -102,7 +102,7 @@ class RealDamageTest {
         assertWhole(path);
     }
 
-    /** Hints are advice, and what nothing lists need not be deleted. */
+    /** Hints are optional, and unlisted files need not be deleted. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -180,7 +180,7 @@ class RealDamageTest {
         assertEquals(FIRST, e.file());
     }
 
-    /** The mapping shows what the file holds: so does the page cache of a disk that goes bad. */
+    /** The mapping reflects changes to the file, as the page cache does on a failing disk. */
     @Test
     void bitFlipsInMappedFileAreDetected() throws IOException {
         Path path = store();
@@ -198,12 +198,11 @@ class RealDamageTest {
             }
             assertEquals(image.contents(), ObservedState.of(store, image.keys()).held());
         }
-        assertEquals(20 + StoreImageBuilder.key(3).length, found); // key 3 is the only one that lives there
+        assertEquals(20 + StoreImageBuilder.key(3).length, found); // key 3 is the only live key there
     }
 
     /**
-     * Whoever truncates a mapped file makes the operating system send a signal: it must come out as an exception of
-     * ours, and nothing must die.
+     * Accessing a truncated mapping raises a signal, which must surface as a Stave exception rather than kill the JVM.
      */
     @Test
     void truncationOfMappedFileDoesNotCrashTheJvm() throws Exception {

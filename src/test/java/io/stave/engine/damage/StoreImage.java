@@ -75,17 +75,16 @@ record StoreImage(
         return bytes;
     }
 
-    /** The files whose names end so. */
     List<String> files(String suffix) {
         return files.keySet().stream().filter(file -> file.endsWith(suffix)).toList();
     }
 
-    /** A copy to be damaged. */
+    /** Returns a copy that can be damaged. */
     SimulatedDirectory copy() {
         return disk.afterCrash(CrashState.everything());
     }
 
-    /** So many bytes of a file mean something: the writer puts zeros ahead of itself. */
+    /** Returns the length of a file without the writer's zero fill. */
     int meaningful(String file) {
         byte[] bytes = file(file);
         int end = bytes.length;

@@ -27,19 +27,18 @@ import org.jspecify.annotations.Nullable;
 /** Builds a store image by running operations on a simulated disk and recording every state the store goes through. */
 final class StoreImageBuilder {
 
-    /** Tiny segments; nothing is merged but when it is told to. */
+    /** Tiny segments and manual merges. */
     static final Options OPTIONS = Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
 
-    /** So long that a segment holds thousands of records, and its hint several blocks. */
+    /** Large enough for thousands of records per segment and several blocks per hint. */
     static final Options LARGE_SEGMENTS = OPTIONS.segmentLength(384 << 10);
 
-    /** Values of more than 100 bytes are large ones, and lie in files of their own. */
+    /** Values over 100 bytes are stored as blobs. */
     static final Options LARGE_VALUES = OPTIONS.blobThreshold(100).blobChunkLength(512);
 
-    /** After all tests. */
     private static final Instant FAR_FUTURE = Instant.ofEpochSecond(1L << 33);
 
-    /** Files that decide nothing, as a crash may leave them; the store writes them when it likes, and not always. */
+    /** Non-essential files as a crash may leave them. The store writes them at unpredictable times, if at all. */
     static final Map<String, String> OPTIONAL_FILES = Map.of(
             "LOCK", "", "OWNER", "pid=1\nhost=here\nsince=2026-01-01T00:00:00Z\n", "STATS", "old", "RESERVE", "0");
 
@@ -64,7 +63,7 @@ final class StoreImageBuilder {
     private final Map<Integer, ModelValue> contents = new TreeMap<>();
     private final List<Map<Integer, ModelValue>> states = new ArrayList<>(List.of(Map.of()));
 
-    /** The state that the write of a version has led to. */
+    /** Maps each version to the state that its write produced. */
     private final TreeMap<Long, Integer> stateOf = new TreeMap<>();
 
     private final List<Map<String, byte[]>> earlier = new ArrayList<>();
@@ -77,7 +76,6 @@ final class StoreImageBuilder {
         this.options = options;
     }
 
-    /** The bytes of a key. */
     static byte[] key(int i) {
         return KEYS[i];
     }
@@ -87,7 +85,7 @@ final class StoreImageBuilder {
         return this;
     }
 
-    /** Opens it so that nothing is sealed from now on: its segments stay as a crash may find them. */
+    /** Opens the store with the sealer blocked, so that segments stay unsealed as a crash may find them. */
     StoreImageBuilder openWithoutSealing() {
         sealing = gate.hold(GateDirectory.FileOp.CREATE, name -> name.endsWith(".hint.tmp"));
         store = Engine.open(gate, options, false);
@@ -102,7 +100,7 @@ final class StoreImageBuilder {
         return open;
     }
 
-    /** A value that no other write has, if it has eight bytes. */
+    /** Returns a value that is unique if it has at least eight bytes. */
     private byte[] value(int length) {
         return Keys.value(1000 + states.size(), length);
     }
@@ -127,7 +125,7 @@ final class StoreImageBuilder {
         return reached(held.version());
     }
 
-    /** Begins an upload, and leaves it with a chunk of so many bytes. */
+    /** Begins an upload, writes one chunk and leaves it uncommitted. */
     StoreImageBuilder upload(int key, int length) {
         try (BlobUpload upload = store().beginUpload(key(key))) {
             upload.write(0, ByteBuffer.wrap(value(length)));
@@ -141,7 +139,7 @@ final class StoreImageBuilder {
         return reached(version);
     }
 
-    /** Puts of all keys but the last, which is deleted. */
+    /** Applies a batch that deletes the last key and puts the others. */
     StoreImageBuilder batch(int length, int... keys) {
         byte[] value = value(length);
         Batch batch = new Batch();
@@ -164,7 +162,7 @@ final class StoreImageBuilder {
         return this;
     }
 
-    /** Goes on with the last versions below the ceiling, as after 16 million writes. */
+    /** Skips to just below the version ceiling, as after 16 million writes. */
     StoreImageBuilder skipVersions() {
         Ceilings.skipVersions(store());
         return this;
@@ -175,7 +173,7 @@ final class StoreImageBuilder {
         return this;
     }
 
-    /** Keeps a copy of all files as they are now, as a backup does. */
+    /** Saves a copy of the current files, like a backup. */
     StoreImageBuilder remember() {
         earlier.add(files(disk));
         return this;
@@ -187,7 +185,7 @@ final class StoreImageBuilder {
         return restart();
     }
 
-    /** The power fails, and the disk had everything. */
+    /** Simulates a power failure that loses no data. */
     StoreImageBuilder crash() {
         SimulatedDirectory left = disk.crash(CrashState.everything());
         Stave dead = store();
@@ -199,7 +197,7 @@ final class StoreImageBuilder {
         try {
             dead.close();
         } catch (StaveException ignored) {
-            // Its disk is gone.
+            // Expected: the disk has crashed.
         }
         disk = left;
         return restart();
@@ -215,7 +213,7 @@ final class StoreImageBuilder {
         Map<String, byte[]> files = new TreeMap<>();
         try {
             for (String name : disk.list()) {
-                // The others are written when it pleases a thread, and a seed should give the same each time.
+                // Other files depend on thread timing, and a seed must be reproducible.
                 if (name.equals("MANIFEST") || name.matches("[0-9a-f]{16}\\.(seg|hint|blob|upload)")) {
                     files.put(name, disk.content(name));
                 }
@@ -226,7 +224,7 @@ final class StoreImageBuilder {
         return files;
     }
 
-    /** What has become of it. */
+    /** Returns the finished image. */
     StoreImage end(String name) {
         if (store != null) {
             throw new IllegalStateException("close it, or let it crash");

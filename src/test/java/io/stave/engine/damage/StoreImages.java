@@ -21,8 +21,8 @@ enum StoreImages implements Supplier<StoreImage> {
             .close()),
 
     /**
-     * A sealed segment, and an unsealed one with forced writes, their sync markers, a batch, and writes that nothing
-     * vouches for.
+     * A sealed segment, and an unsealed one with synced writes, their sync markers, a batch, and writes that no marker
+     * covers.
      */
     SMALL_CRASHED(() -> new StoreImageBuilder()
             .open()
@@ -47,7 +47,7 @@ enum StoreImages implements Supplier<StoreImage> {
             .putUnforced(3, 8)
             .crash()),
 
-    /** Values in files of their own, of one chunk and of several, and an upload that may still be resumed. */
+    /** Blobs of one and of several chunks, and a resumable upload. */
     SMALL_BLOBS(() -> new StoreImageBuilder(StoreImageBuilder.LARGE_VALUES)
             .open()
             .put(1, 300)
@@ -59,7 +59,7 @@ enum StoreImages implements Supplier<StoreImage> {
             .upload(4, 20)
             .close()),
 
-    /** Many of them; a merge, deletes and puts have given some up. */
+    /** Many blobs, some of them released by a merge, deletes and puts. */
     LARGE_BLOBS(() -> {
         StoreImageBuilder story = new StoreImageBuilder(StoreImageBuilder.LARGE_VALUES).open();
         for (int i = 0; i < 60; i++) {
@@ -104,7 +104,7 @@ enum StoreImages implements Supplier<StoreImage> {
         return story.close();
     }),
 
-    /** A merge has left tombstones, then the store went on and crashed. */
+    /** A merge left tombstones; the store then took more writes and crashed. */
     LARGE_MERGED(() -> {
         StoreImageBuilder story = new StoreImageBuilder().open();
         for (int i = 0; i < 50; i++) {
@@ -149,8 +149,8 @@ enum StoreImages implements Supplier<StoreImage> {
     }),
 
     /**
-     * Segments of some hundred KiB and hints of several blocks, sealed, merged and unsealed, with thousands of keys,
-     * batches of hundreds of records, and values longer than 64 and than 256 KiB.
+     * Sealed, merged and unsealed segments of several hundred KiB, with multi-block hints, thousands of keys, batches
+     * of hundreds of records, and values over 64 KiB and over 256 KiB.
      */
     LONG_SEGMENTS(() -> {
         StoreImageBuilder story = new StoreImageBuilder(StoreImageBuilder.LARGE_SEGMENTS).open();
@@ -176,7 +176,7 @@ enum StoreImages implements Supplier<StoreImage> {
                 .crash();
     }),
 
-    /** Another store, with segments of the same names. */
+    /** Another store, with the same segment names. */
     FOREIGN(() -> new StoreImageBuilder()
             .open()
             .put(0, 9)

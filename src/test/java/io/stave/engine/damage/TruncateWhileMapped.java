@@ -40,7 +40,7 @@ final class TruncateWhileMapped {
         return value;
     }
 
-    /** The path of a store to be made. */
+    /** The argument is the path of the store to create. */
     public static void main(String[] arguments) throws IOException {
         Silence.enable();
         Path path = Path.of(arguments[0]);

@@ -24,13 +24,10 @@ import java.util.TreeMap;
  */
 record UnsealedWrites(List<Extent> extents, List<SyncEvidence> proofs, int sealed) {
 
-    /** The bytes of the write that led to a state. */
+    /** The byte range of the write that produced a state. */
     record Extent(String file, int from, int to, int state) {}
 
-    /**
-     * Says that {@code state} was forced, as long as the bytes from {@code at} to {@code end} of the file are as they
-     * were.
-     */
+    /** Proves that {@code state} was synced, provided the file's bytes from {@code at} to {@code end} are intact. */
     record SyncEvidence(String file, int at, int end, int state) {}
 
     static UnsealedWrites of(
@@ -81,7 +78,7 @@ record UnsealedWrites(List<Extent> extents, List<SyncEvidence> proofs, int seale
         }
     }
 
-    /** The last state all of which lies below an offset of a file, or in the segments before it. */
+    /** Returns the last state that is stored entirely below an offset of a file, or in earlier segments. */
     private static int forced(String file, long upTo, List<Extent> extents) {
         int state = 0;
         for (Extent extent : extents) {
@@ -92,7 +89,7 @@ record UnsealedWrites(List<Extent> extents, List<SyncEvidence> proofs, int seale
         return state;
     }
 
-    /** The state that something in the damaged files still vouches for: nothing older may be shown. */
+    /** Returns the newest state that the damaged files still prove synced. The store must not show an older one. */
     int vouchedFor(StoreImage image, Map<String, byte[]> damaged) {
         int state = sealed;
         for (SyncEvidence proof : proofs) {
@@ -107,10 +104,7 @@ record UnsealedWrites(List<Extent> extents, List<SyncEvidence> proofs, int seale
         return state;
     }
 
-    /**
-     * Whether the damaged files look as if the log had ended before this state was reached: nothing but zeros where its
-     * write was.
-     */
+    /** Whether the log appears to end before this state, because its write has been zeroed. */
     boolean endsBefore(int state, Map<String, byte[]> damaged) {
         for (Extent extent : extents) {
             if (extent.state == state) {

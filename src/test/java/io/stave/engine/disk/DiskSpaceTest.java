@@ -67,14 +67,14 @@ class DiskSpaceTest {
         }
     }
 
-    /** What is kept for a merge: copies, a quarter for their hint, a MANIFEST, and blocks that are not full. */
+    /** Returns the space reserved for a merge: the copies, 25% for their hint, a MANIFEST, and partly filled blocks. */
     private static long merge(long copies, int segments) {
         return copies * 5 / 4 + ManifestFile.length(segments + 1) + 8 * 4096;
     }
 
     private static final long MERGE = merge(SEGMENT, 0);
 
-    /** What puts leave. */
+    /** The space that puts must leave free. */
     private static final long KEPT = MERGE + DELETES + MARGIN;
 
     private Segment sealed(long length, long live) throws IOException {
@@ -126,7 +126,7 @@ class DiskSpaceTest {
         assertThrows(StoreFullException.class, () -> space.admit(51, 50, true), "the rest is for merges");
     }
 
-    /** A merge that runs has taken its part of the reserve already. */
+    /** A running merge has already consumed its part of the reserve. */
     @Test
     void writtenMergeOutputIsNotReservedTwice() throws IOException {
         space.round().begin(List.of(sealed(80_000, 60_000)));
@@ -138,7 +138,7 @@ class DiskSpaceTest {
         assertThrows(StoreFullException.class, () -> space.admit(1, 0, false));
     }
 
-    /** Else both would have the same room: what was counted as written, and is free until it is. */
+    /** Otherwise puts could claim the same space, which is free until the merge writes it. */
     @Test
     void spaceForPlannedMergeOutputIsProtected() throws IOException {
         space.round().begin(List.of(sealed(80_000, 60_000)));
@@ -155,7 +155,7 @@ class DiskSpaceTest {
         space.admit(100, 0, true);
     }
 
-    /** Else it would be there twice for a moment: as what comes back, and as free. */
+    /** Otherwise it would briefly count twice: as about to be freed, and as free. */
     @Test
     void spaceFreedByMergeIsReservedImmediately() throws IOException {
         Segment input = sealed(50_000, 40_000);
@@ -174,7 +174,7 @@ class DiskSpaceTest {
         assertThrows(StoreFullException.class, () -> space.admit(1, 0, true));
     }
 
-    /** It is not refused for the moment in which a file is neither there nor gone. */
+    /** The delete must not be rejected while the input file is being removed. */
     @Test
     void deleteWaitsForMergeInputToBeFreed() throws Exception {
         Segment input = sealed(50_000, 40_000);
@@ -211,7 +211,7 @@ class DiskSpaceTest {
         space.admit(401, 0, true);
     }
 
-    /** With hints, where the inputs had none. Deletes would use it up, and at the end no merge could begin. */
+    /** A merge can add hints that its inputs lacked. If deletes used up that space, eventually no merge could start. */
     @Test
     void netGrowthOfAMergeIsReserved() throws IOException {
         space.round().begin(List.of(sealed(50_000, 50_000)));
@@ -222,11 +222,14 @@ class DiskSpaceTest {
         assertThrows(StoreFullException.class, () -> space.admit(101, 0, true));
     }
 
-    /** An answer is good for half of what it left, so that others who write to the volume do not use up the rest. */
+    /**
+     * A check is trusted for half of the space it found, so that other users of the volume cannot exhaust the rest
+     * unnoticed.
+     */
     @Test
     void freeSpaceIsRecheckedBeforeItRunsOut() throws IOException {
         directory.usable(KEPT + 100_000);
-        space.admit(20_000, 0, false); // 80,000 left, half of it on credit
+        space.admit(20_000, 0, false); // 80,000 left, half of it usable without a recheck
         directory.usable(0);
         space.admit(40_000, 0, false);
         assertThrows(StoreFullException.class, () -> space.admit(1, 0, false));
@@ -283,7 +286,7 @@ class DiskSpaceTest {
         assertFalse(space.roomForOptionalFile(501));
     }
 
-    /** Its inputs may have had no hint. Then the disk would be fuller after the merge than before. */
+    /** If the inputs had no hints, the merge could leave the disk fuller than before. */
     @Test
     void mergeSkipsHintThatWouldStarveTheNextMerge() throws IOException {
         List<Segment> inputs = List.of(sealed(50_000, 10_000));

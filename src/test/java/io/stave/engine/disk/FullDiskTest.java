@@ -80,7 +80,7 @@ class FullDiskTest {
                 for (int i = 0; i < written; i++) {
                     assertTrue(store.delete(Keys.value(i, 8)) > 0, "a full disk keeps nobody from deleting");
                     if (i % 30 == 29) {
-                        // Deletes have some 4 KB of the reserve.
+                        // About 4 KB of the reserve is for deletes.
                         store.merge();
                     }
                 }
@@ -95,8 +95,8 @@ class FullDiskTest {
     }
 
     /**
-     * With next to nothing dead, segments of the log are long: a merge must not need the more room for that, or it
-     * would take what deletes have.
+     * With almost no garbage, log segments are long. A merge must not need more space because of that, or it would take
+     * the reserve for deletes.
      */
     @Tag("long")
     @Test
@@ -126,7 +126,7 @@ class FullDiskTest {
         }
     }
 
-    /** The group is refused as a whole, for the sake of the put. */
+    /** The put gets the whole group rejected. */
     @Test
     void deleteSucceedsInGroupWithRejectedPut() throws Exception {
         directory.capacity(120_000);
@@ -137,14 +137,14 @@ class FullDiskTest {
             Background.await(() -> store.stats().segments().stream()
                             .filter(segment -> segment.state() == SegmentStats.State.SEALED)
                             .count()
-                    >= segments.size() - 1); // their hints take room
+                    >= segments.size() - 1); // their hints take space
             long capacity = 120_000;
             while (!takes(store, new byte[] {1}, 10)) {
                 capacity += 200;
                 directory.capacity(capacity);
             }
             directory.capacity(capacity + 1000);
-            // The next segment may just be being created, which is no put.
+            // Ignore fsyncs from the concurrent creation of the next segment.
             GateDirectory.Gate gate = gated.hold(
                     GateDirectory.FileOp.FORCE,
                     name -> GateDirectory.segment(name)
@@ -173,8 +173,8 @@ class FullDiskTest {
     }
 
     /**
-     * Whatever there is in it, and however others fill the disk, deletes and merges empty the store; then it can be
-     * filled again.
+     * Whatever the store holds and however other processes fill the disk, deletes and merges can empty it, and it can
+     * be refilled.
      */
     @Test
     void storeCanBeEmptiedOnExternallyFilledDisk() throws IOException {
@@ -200,8 +200,8 @@ class FullDiskTest {
     }
 
     /**
-     * Others have filled the disk, with what the file system keeps for root. Merges run by themselves, and deletes wait
-     * for them.
+     * Other processes have filled the disk, including the blocks reserved for root. Merges run in the background, and
+     * deletes wait for them.
      */
     @ParameterizedTest
     @ValueSource(longs = {0, 40_000})
@@ -247,7 +247,7 @@ class FullDiskTest {
         }
     }
 
-    /** Somebody else takes the last byte, at every length the disk can have. */
+    /** The disk runs out of space without warning, at each of many capacities. */
     @Test
     void acknowledgedWritesSurviveAtAnyDiskCapacity() throws IOException {
         for (long room = 0; room < 9000; room += 111) {

@@ -35,7 +35,7 @@ class ReserveTest {
 
     private SimulatedDirectory directory = new SimulatedDirectory();
 
-    /** Makes the file so long. */
+    /** Grows the RESERVE file to the given length. */
     private Reserve reserve(long bytes) throws IOException {
         Reserve reserve = Reserve.open(directory);
         while (reserve.bytes() < bytes) {
@@ -44,7 +44,7 @@ class ReserveTest {
         return reserve;
     }
 
-    /** Somebody else takes all but so many bytes of the disk. */
+    /** Fills the disk with a foreign file, leaving {@code bytes} free. */
     private void leave(long bytes) throws IOException {
         if (directory.exists("other")) {
             directory.delete("other");
@@ -119,7 +119,7 @@ class ReserveTest {
         return directory.exists(Reserve.NAME) ? directory.content(Reserve.NAME).length : 0;
     }
 
-    /** A store with some segments and the file, on a disk that somebody else then fills to the last byte. */
+    /** Returns a store with some segments and a RESERVE file, on a disk that a foreign file then fills completely. */
     private Stave filledByOthers() throws IOException {
         directory.capacity(VOLUME);
         Stave store = Engine.open(directory, OPTIONS, true);
@@ -155,7 +155,7 @@ class ReserveTest {
     @Test
     void storeOpensOnExternallyFilledDisk() throws IOException {
         Stave store = filledByOthers();
-        // It dies before it can be closed.
+        // Crash without closing the store.
         SimulatedDirectory after = directory.crash(CrashState.everything());
         assertNotNull(store);
         directory = after;

@@ -25,7 +25,7 @@ class WriteControllerTest {
     private static final long MIB = 1 << 20;
     private static final long STORE = 128 * MIB;
 
-    /** Of a store of 128 MiB: the default limit, and a step. */
+    /** The default garbage limit of a 128 MiB store. */
     private static final long LIMIT = STORE * 23 / 100 + 1;
 
     private static final long STEP = STORE / 64;
@@ -45,7 +45,7 @@ class WriteControllerTest {
         assertEquals(bytes, segment.deadBytes());
     }
 
-    /** Appends so many groups of 64 KiB; returns how long that took. */
+    /** Appends groups of 64 KiB and returns the elapsed time. */
     private long append(int groups) {
         long started = clock.now;
         for (int i = 0; i < groups; i++) {
@@ -54,7 +54,6 @@ class WriteControllerTest {
         return clock.now - started;
     }
 
-    /** A merge has given back 10 MiB in a second. */
     private void mergeGivesBack10MiBASecond() {
         for (int i = 0; i < 50; i++) {
             controller.reclaimed(10 * MIB, TimeUnit.SECONDS.toNanos(1));

@@ -19,7 +19,7 @@ final class BatchScripts {
         life.batch(gone(2), life.change(0, 30), gone(0));
     }
 
-    /** Longer than a segment, so that each gets one of its own. */
+    /** Each batch is longer than a segment, so it gets its own. */
     static void ofTheirOwn(ScriptedStore life) {
         life.open();
         life.put(1, 100);
@@ -43,7 +43,7 @@ final class BatchScripts {
         life.batch(life.change(7, 30), gone(6));
     }
 
-    /** Batches lie in segments that are merged one by one: each record goes its own way. */
+    /** Segments that hold batches are merged one by one, which separates the records of a batch. */
     static void merged(ScriptedStore life) {
         life.open();
         life.batch(life.change(0, 900), life.change(1, 900), life.change(2, 900));

@@ -5,7 +5,7 @@ import io.stave.Durability;
 /** Crash test scripts for blobs, written directly and through uploads. */
 final class BlobScripts {
 
-    /** Longer than what lies in a segment: two chunks. */
+    /** Above the blob threshold: two chunks. */
     private static final int LARGE = 4300;
 
     private BlobScripts() {}
@@ -24,7 +24,7 @@ final class BlobScripts {
         life.delete(1);
     }
 
-    /** What makes a blob superfluous is not forced of itself. */
+    /** The writes that supersede a blob do not request an fsync. */
     static void unforced(ScriptedStore life) {
         life.open();
         life.put(0, LARGE);

@@ -24,12 +24,12 @@ record CrashCase(
     private static final String THEN = " then ";
     private static final String WITH_DAMAGE = " with damage to ";
 
-    /** What a crash of the script at this point left. */
+    /** A crash of the script at the given point. */
     CrashCase(Recording recording, int point, CrashState state) {
         this(recording, List.of(new CrashPoint(point, state)), null);
     }
 
-    /** Reads what {@link #points} and {@link #states} print. */
+    /** Parses the output of {@link #points} and {@link #states}. */
     static CrashCase parse(Recording recording, String points, String states) {
         String[] stateAndDamage = states.split(WITH_DAMAGE);
         String[] eachPoint = points.split(",");
@@ -48,34 +48,34 @@ record CrashCase(
                 stateAndDamage.length > 1 ? SyncedByteCorruption.parse(stateAndDamage[1]) : null);
     }
 
-    /** The same state, and damage on top of it. */
+    /** Returns the same crash with added corruption. */
     CrashCase with(SyncedByteCorruption added) {
         return new CrashCase(recording, crashes, added);
     }
 
-    /** A crash in the recovery from this one. */
+    /** Adds a crash during the recovery from this one. */
     CrashCase then(int point, CrashState state) {
         List<CrashPoint> deeper = new ArrayList<>(crashes);
         deeper.add(new CrashPoint(point, state));
         return new CrashCase(recording, List.copyOf(deeper), null);
     }
 
-    /** The first crash alone. */
+    /** Returns the first crash alone. */
     private CrashCase first() {
         return new CrashCase(recording, crashes.subList(0, 1), null);
     }
 
-    /** 1 for a crash of the script, 2 for one in the recovery from it. */
+    /** Returns 1 for a crash of the script, 2 for a crash during the recovery from it. */
     int depth() {
         return crashes.size();
     }
 
-    /** Where the script crashed. */
+    /** Returns the point at which the script crashed. */
     int point() {
         return crashes.get(0).point();
     }
 
-    /** What the clock shows. */
+    /** Returns the clock's time at the crash. */
     long now() {
         return recording.stepAt(point()).now();
     }
@@ -95,7 +95,7 @@ record CrashCase(
         return crashes.get(crashes.size() - 1);
     }
 
-    /** A walk through what the last crash interrupted, standing where it happened. */
+    /** Returns a replay of the run that the last crash interrupted, positioned at the crash. */
     private Replay interrupted() {
         Replay replay;
         if (depth() == 1) {
@@ -107,24 +107,24 @@ record CrashCase(
         return replay;
     }
 
-    /** What is left. */
+    /** Returns the disk after the crash. */
     SimulatedDirectory left() {
         SimulatedDirectory left = interrupted().afterCrash(last().state());
         return damage == null ? left : damage.done(left);
     }
 
-    /** A walk through the recovery from what is left, from its first operation to the moment when the store is open. */
+    /** Returns a replay of the recovery from this crash, from its first operation until the store is open. */
     Replay recovery() {
         SimulatedDirectory directory = left().keepHistory();
         try (Stave recovered = Engine.open(directory, ScriptedStore.OPTIONS.clock(new TestClock(now())), true)) {
             assert recovered != null;
             return directory.replay();
         } catch (StoreFullException e) {
-            return directory.replay(); // as far as it came
+            return directory.replay(); // as far as it got
         }
     }
 
-    /** Recovers what is left, and judges that; the first crash has to be judged before one in the recovery from it. */
+    /** Recovers and checks the result. The first crash must be checked before a crash during its recovery. */
     void judge() {
         if (damage != null) {
             SyncedByteCorruption.judge(left(), now());
@@ -137,7 +137,7 @@ record CrashCase(
         }
     }
 
-    /** A crash in a recovery leads to the same state as that recovery would have (I10). */
+    /** A crash during recovery must lead to the same state as the uninterrupted recovery (I10). */
     static void checkSame(RecoveryOutcome first, RecoveryOutcome deeper) {
         if (!first.contents().equals(deeper.contents())) {
             throw new AssertionError(
@@ -145,13 +145,13 @@ record CrashCase(
         }
     }
 
-    /** The options that replay it. */
+    /** Returns the command that reproduces this case. */
     String command() {
         return "mvn test -Dtest=CrashStatesTest -Dstave.crash.workload=" + recording.workload() + " -Dstave.crash.seed="
                 + recording.seed() + " -Dstave.crash.point=" + points() + " -Dstave.crash.state='" + states() + "'";
     }
 
-    /** Where it is, what was going on, and what became of each operation that was not forced. */
+    /** Describes the crash point, the step in progress, and the fate of each unsynced operation. */
     String describe() {
         StringBuilder text = new StringBuilder();
         text.append("workload ").append(recording.workload()).append(", seed ").append(recording.seed());

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.LongAdder;
  */
 final class CrashCounts {
 
-    /** No crash is followed by more than one in its recovery. */
+    /** At most one nested crash during recovery. */
     static final int DEPTH = 2;
 
     private final LongAdder[] points = adders();
@@ -26,24 +26,24 @@ final class CrashCounts {
         return adders;
     }
 
-    /** A point with so many states was gone through, of which so many differ. */
+    /** Counts a crash point with its total and distinct states. */
     void point(int depth, int stateCount, int distinctCount) {
         points[depth].increment();
         states[depth].add(stateCount);
         distinct[depth].add(distinctCount);
     }
 
-    /** A recovery was gone through. */
+    /** Counts an enumerated recovery. */
     void recovery() {
         recoveries.increment();
     }
 
-    /** So many different contents were judged. */
+    /** Counts distinct disk contents that were checked. */
     void judged(int contents) {
         judged.add(contents);
     }
 
-    /** One damage was refused. */
+    /** Counts a detected corruption. */
     void damage() {
         damages.increment();
     }
@@ -59,7 +59,7 @@ final class CrashCounts {
         damages.add(other.damages.sum());
     }
 
-    /** All states, of both depths. */
+    /** Returns the number of states at both depths. */
     long states() {
         return states[1].sum() + states[2].sum();
     }

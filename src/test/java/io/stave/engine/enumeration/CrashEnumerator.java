@@ -25,7 +25,7 @@ import java.util.concurrent.Future;
  */
 final class CrashEnumerator implements AutoCloseable {
 
-    /** So many points are gone through at once by one thread. */
+    /** Crash points per task. */
     private static final int CHUNK = 4;
 
     private final int most;
@@ -34,10 +34,10 @@ final class CrashEnumerator implements AutoCloseable {
     private final CrashCounts tally = new CrashCounts();
 
     /**
-     * On so many threads.
+     * Creates an enumerator with its own thread pool.
      *
-     * @param most so many points of each recording, or up to twice as many, evenly spread
-     * @param deeper where there is a crash in the recovery too
+     * @param most the number of evenly spaced points to try in each recording; up to twice as many may be tried
+     * @param deeper which recoveries are crashed too
      */
     CrashEnumerator(int threads, int most, NestedCrashMode deeper) {
         this.most = most;
@@ -49,16 +49,16 @@ final class CrashEnumerator implements AutoCloseable {
         });
     }
 
-    /** What was gone through so far. */
+    /** Returns the totals so far. */
     CrashCounts tally() {
         return tally;
     }
 
     /**
-     * Goes through a recording.
+     * Checks the crash states of a recording.
      *
-     * @return what that was
-     * @throws AssertionError with the {@link CrashCase}, at the first state that must not be
+     * @return the counts for this recording
+     * @throws AssertionError with the {@link CrashCase}, at the first invalid state
      */
     CrashCounts enumerate(Recording recording) {
         OutcomeCache outcomes = new OutcomeCache();
@@ -121,7 +121,7 @@ final class CrashEnumerator implements AutoCloseable {
         }
     }
 
-    /** Damage to what was forced, which no crash does. */
+    /** Corrupts synced bytes, which no crash does. */
     private static void damage(CrashCase spot, Replay replay, long seed, CrashCounts its) {
         SimulatedDirectory left = replay.afterCrash(CrashState.syncedOnly());
         for (SyncedByteCorruption damage : SyncedByteCorruption.to(left, seed)) {
@@ -131,7 +131,7 @@ final class CrashEnumerator implements AutoCloseable {
         }
     }
 
-    /** Every point of one recovery. */
+    /** Crashes at every point of one recovery. */
     private static void crashInRecovery(
             CrashCase spot, RecoveryOutcome expected, OutcomeCache outcomes, CrashCounts its) {
         Replay replay = spot.recovery();
@@ -173,7 +173,7 @@ final class CrashEnumerator implements AutoCloseable {
         return outcome[0];
     }
 
-    /** What fails tells where. */
+    /** Runs a check and adds the crash case to any failure. */
     private static void demand(CrashCase spot, Runnable demand) {
         try {
             demand.run();

@@ -35,8 +35,8 @@ class CrashEnumeratorTest {
     }
 
     /**
-     * Without this a seed and a point would not lead back to a failure. Left out are the one that draws an identity
-     * each time, and the one whose segments are created by a thread of their own, which a busy machine may hold up.
+     * Otherwise a seed and a point could not reproduce a failure. Excludes the workload that generates a new store id
+     * each time, and the one whose segments are created by a background thread, which a busy machine may delay.
      */
     @ParameterizedTest
     @EnumSource(
@@ -200,7 +200,7 @@ class CrashEnumeratorTest {
         }
     }
 
-    // ---- a disk that lies is a store that forgets to force
+    // ---- a disk that ignores fsync is equivalent to a store that omits it
 
     private static String convicted(Workload workload, UnaryOperator<StoreDirectory> lie) {
         try (CrashEnumerator enumeration = new CrashEnumerator(1, Integer.MAX_VALUE, NestedCrashMode.SOME)) {
@@ -227,7 +227,7 @@ class CrashEnumeratorTest {
         convicted(Workload.PUT, LyingDisk.aboutNames());
     }
 
-    /** Only what is merged and the log behind it lie on this disk as they should not. */
+    /** The disk lies only about merge outputs, which are the segments that are never extended. */
     @Test
     void missingMergeOutputFsyncIsDetected() {
         Set<String> appended = new TreeSet<>();

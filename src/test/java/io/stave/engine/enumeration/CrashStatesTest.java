@@ -30,10 +30,9 @@ import org.junit.jupiter.api.Test;
 @Tag("proof")
 class CrashStatesTest {
 
-    /** So many points of each recording are tried. */
+    /** Crash points tried per recording. */
     private static final int POINTS = TestDepth.of(4, Integer.MAX_VALUE, Integer.MAX_VALUE);
 
-    /** What one round comes to at the least. */
     private static final long MIN_STATES_PER_ROUND = TestDepth.of(1_000, 100_000, 100_000);
 
     private static final @Nullable String ONLY = System.getProperty("stave.crash.workload");

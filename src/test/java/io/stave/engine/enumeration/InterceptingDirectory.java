@@ -9,22 +9,22 @@ import java.lang.reflect.Proxy;
 /** A directory wrapper that observes each modification before it reaches the disk. */
 final class InterceptingDirectory {
 
-    /** What is done in place of a change to the disk, or before it. */
+    /** A hook that runs before each modification of the disk and can suppress it. */
     interface Change {
 
         /**
-         * Is called for each.
+         * Called for each modification.
          *
-         * @param what the method of {@link StoreDirectory} or {@link WritableFile}
-         * @param file the name of the file, or of the first one; empty for the directory
-         * @return whether the disk shall do it
+         * @param what the name of the {@link StoreDirectory} or {@link WritableFile} method
+         * @param file the name of the file, or the first of two; empty for the directory
+         * @return whether to perform the modification
          */
         boolean passes(String what, String file);
     }
 
     private InterceptingDirectory() {}
 
-    /** The disk, seen through this. */
+    /** Wraps the disk with the hook. */
     static StoreDirectory before(StoreDirectory disk, Change change) {
         return proxy(StoreDirectory.class, (proxy, method, arguments) -> {
             String file = arguments != null && arguments.length > 0 && arguments[0] instanceof String name ? name : "";

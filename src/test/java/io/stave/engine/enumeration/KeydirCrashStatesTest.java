@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("proof")
 class KeydirCrashStatesTest {
 
-    /** So many points of each recording are tried. */
+    /** Crash points tried per recording. */
     private static final int POINTS = TestDepth.of(12, 12, Integer.MAX_VALUE);
 
     @BeforeAll

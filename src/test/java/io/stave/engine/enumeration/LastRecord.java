@@ -12,8 +12,8 @@ final class LastRecord {
     private LastRecord() {}
 
     /**
-     * Where in the write its last record begins; its length if it is no append of records: what begins a file is not
-     * listed yet.
+     * Returns the offset of the last record within the write, or the write's length if it is not an append of records.
+     * A write at the start of a file does not count, since the file is not listed yet.
      */
     static int begins(Operation write) {
         if (SegmentNames.parse(write.name()).isEmpty() || write.position() == 0) {

@@ -9,12 +9,12 @@ final class LyingDisk {
 
     private LyingDisk() {}
 
-    /** Lies about these files, by their names. */
+    /** Ignores fsyncs of the files with matching names. */
     static UnaryOperator<StoreDirectory> aboutFiles(Predicate<String> files) {
         return disk -> InterceptingDirectory.before(disk, (what, file) -> !what.equals("force") || !files.test(file));
     }
 
-    /** Lies about the names. */
+    /** Ignores directory fsyncs. */
     static UnaryOperator<StoreDirectory> aboutNames() {
         return disk -> InterceptingDirectory.before(disk, (what, file) -> !what.equals("forceNames"));
     }

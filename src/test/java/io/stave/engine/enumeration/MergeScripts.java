@@ -9,7 +9,7 @@ import io.stave.Durability;
  */
 final class MergeScripts {
 
-    /** A disk of so many bytes is full soon. */
+    /** A disk capacity that fills up quickly. */
     private static final long FULL = 32 << 10;
 
     private MergeScripts() {}
@@ -48,7 +48,7 @@ final class MergeScripts {
         life.merge();
     }
 
-    /** Each round leaves out segments that hold what the tombstones of the others hide. */
+    /** Each round omits segments whose records are shadowed by tombstones in its inputs. */
     static void partial(ScriptedStore life) {
         life.open();
         life.put(0, 1700);
@@ -67,7 +67,7 @@ final class MergeScripts {
         life.merge();
     }
 
-    /** Segments that hold little but tombstones. */
+    /** Segments that hold mostly tombstones. */
     static void tombstones(ScriptedStore life) {
         life.open();
         for (int key = 0; key < 6; key++) {
@@ -80,13 +80,13 @@ final class MergeScripts {
         life.put(7, 3200);
         life.delete(6);
         life.merge(3L);
-        life.merge(2L, 6L); // 5 was created ahead
+        life.merge(2L, 6L); // 5 was created in advance
         life.merge();
         life.put(0, 40);
         life.merge();
     }
 
-    /** Puts that expire hide older ones in segments that are merged later. */
+    /** Expiring puts shadow older ones in segments that are merged later. */
     static void expired(ScriptedStore life) {
         life.open();
         life.put(0, 1700);
@@ -108,7 +108,7 @@ final class MergeScripts {
         life.merge();
     }
 
-    /** What supersedes the records of the inputs lies in the active segment and is not forced. */
+    /** The records that supersede the inputs are in the active segment and unsynced. */
     static void besideUnforced(ScriptedStore life) {
         life.open();
         life.put(0, 1200);
@@ -125,7 +125,7 @@ final class MergeScripts {
         life.merge();
     }
 
-    /** An open snapshot keeps the files of what was merged. */
+    /** An open snapshot retains the merge's input files. */
     static void besideSnapshots(ScriptedStore life) {
         life.open();
         life.put(0, 1700);
@@ -142,7 +142,7 @@ final class MergeScripts {
         life.put(1, 40);
     }
 
-    /** RESERVE is there, is made shorter for what finds no room, and is made longer again. */
+    /** RESERVE is created, shrinks to make space, and grows again. */
     static void onAFullDisk(ScriptedStore life) {
         life.disk(FULL);
         life.open();

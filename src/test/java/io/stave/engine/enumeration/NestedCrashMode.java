@@ -8,22 +8,22 @@ import java.util.Set;
 /** Selects which recoveries are themselves crashed at each of their operations. */
 enum NestedCrashMode {
 
-    /** That of one state at one point in {@link #SHARE}: what a build has time for. */
+    /** Crashes the recovery of one state at one point in {@link #SHARE}; fast enough for a regular build. */
     SOME,
 
-    /** That of one state at each point. */
+    /** Crashes the recovery of one state at each point. */
     POINTS,
 
-    /** That of every state; those that leave the same content are recovered once. */
+    /** Crashes the recovery of every state with distinct content. */
     STATES;
 
     private static final int SHARE = 60;
 
     /**
-     * Chooses among what was found at a point, each different content once.
+     * Selects from the distinct states found at a point.
      *
-     * @param seed of the point
-     * @param done the contents of this recording whose recoveries were chosen so far; safe for all threads
+     * @param seed the seed of the point
+     * @param done the contents of this recording that were already selected; thread-safe
      */
     List<CheckedState> chosen(Collection<CheckedState> all, long seed, Set<StateFingerprint> done) {
         return switch (this) {
@@ -38,9 +38,9 @@ enum NestedCrashMode {
     }
 
     /**
-     * A content that was met at a point.
+     * A distinct disk content found at a point.
      *
-     * @param state the first that leaves it
+     * @param state the first crash state that produces it
      */
     record CheckedState(StateFingerprint content, CrashState state, RecoveryOutcome outcome) {}
 }

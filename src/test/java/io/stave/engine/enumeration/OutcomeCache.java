@@ -12,10 +12,10 @@ final class OutcomeCache {
 
     private final Map<StateFingerprint, RecoveryOutcome> known = new ConcurrentHashMap<>();
 
-    /** Equal outcomes, once. */
+    /** Interns equal outcomes. */
     private final Map<RecoveryOutcome, RecoveryOutcome> different = new ConcurrentHashMap<>();
 
-    /** The outcome of what a crash has left. */
+    /** Returns the outcome of recovering the crashed disk. */
     RecoveryOutcome of(SimulatedDirectory left, StateFingerprint content) {
         RecoveryOutcome before = known.get(content);
         if (before != null) {
@@ -28,7 +28,7 @@ final class OutcomeCache {
         return outcome;
     }
 
-    /** How many contents were judged. */
+    /** Returns the number of distinct contents checked. */
     int count() {
         return known.size();
     }

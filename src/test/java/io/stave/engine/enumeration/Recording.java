@@ -19,7 +19,7 @@ final class Recording {
     private final List<Step> steps;
     private final List<Operation> log;
 
-    /** By point. */
+    /** Indexed by crash point. */
     private final long[] largestSegmentId;
 
     Recording(Workload workload, long seed, SimulatedDirectory directory, List<Step> steps) {
@@ -45,7 +45,7 @@ final class Recording {
         return seed;
     }
 
-    /** The last point: how many operations there are. */
+    /** Returns the last crash point, which is the number of operations. */
     int end() {
         return log.size();
     }
@@ -54,12 +54,12 @@ final class Recording {
         return log;
     }
 
-    /** A walk through the operations, from the first point on. */
+    /** Returns a replay positioned at the first point. */
     Replay replay() {
         return directory.replay();
     }
 
-    /** What the script was doing at a point. */
+    /** Returns the script's step at a point. */
     Step stepAt(int point) {
         int i = steps.size() - 1;
         while (i > 0 && steps.get(i).from() > point) {
@@ -69,8 +69,8 @@ final class Recording {
     }
 
     /**
-     * Judges what a recovery from a crash at a point has led to: the state behind a prefix of the writes, with all that
-     * was acknowledged (I1, I4, I5, I6, I7), and neither a version nor a segment id that was ever used before (I3).
+     * Checks the recovery from a crash at a point: the state must be that after a prefix of the writes that includes
+     * all acknowledged ones (I1, I4, I5, I6, I7), and no version or segment id may be reused (I3).
      */
     void check(int point, RecoveryOutcome outcome) {
         Step step = stepAt(point);

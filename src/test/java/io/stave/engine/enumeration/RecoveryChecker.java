@@ -36,15 +36,14 @@ final class RecoveryChecker {
 
     private static final int FRESH_LENGTH = 40;
 
-    /** Later than anything expires that a script puts. */
+    /** Later than any expiry that a script sets. */
     private static final long LATER = 1_000_000;
 
     private static final String RESERVE = "RESERVE";
 
-    /** No file takes less. */
+    /** The minimum space that a file occupies. */
     private static final long BLOCK_SIZE = 4096;
 
-    /** Room for everything. */
     private static final long AMPLE_CAPACITY = 1L << 40;
 
     private final SimulatedDirectory left;
@@ -61,7 +60,7 @@ final class RecoveryChecker {
         this.clock = new TestClock(now);
     }
 
-    /** Judges what a crash has left when the clock showed {@code now}; nothing is done to the directory itself. */
+    /** Checks the disk left by a crash at time {@code now}, without modifying it. */
     static RecoveryOutcome judge(SimulatedDirectory left, long now) {
         try {
             return new RecoveryChecker(left, now).judge();
@@ -88,10 +87,7 @@ final class RecoveryChecker {
         return workOn(closed, contents);
     }
 
-    /**
-     * Recovery has no more room than the script had; it may be refused for want of that, and then there is more for the
-     * next.
-     */
+    /** Recovery first gets the same capacity as the script. If it fails for lack of space, the retry gets more. */
     private SimulatedDirectory copyThatOpens() {
         SimulatedDirectory first = copy(left);
         if (!tight) {
@@ -117,10 +113,10 @@ final class RecoveryChecker {
         return directory.afterCrash(CrashState.everything());
     }
 
-    /** Who opens it for reading sees what recovery finds. */
+    /** A read-only open must see what recovery finds. */
     private void readWithoutRecovery(Map<Integer, ModelValue> contents) throws IOException {
         if (!left.exists(ManifestFile.NAME)) {
-            return; // that is no store yet
+            return; // not a store yet
         }
         SimulatedDirectory directory = copy(left);
         try (ReadOnlyStave reader = ReadOnlyEngine.open(directory, ScriptedStore.OPTIONS.clock(clock), true)) {
@@ -129,7 +125,7 @@ final class RecoveryChecker {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /** What recovery made of it is durable when it returns, and is found by hints alone (I10). */
+    /** The result of recovery must be durable when it returns, and loadable from hints alone (I10). */
     private void recoverAgain(SimulatedDirectory crashed, Stave recovered, Map<Integer, ModelValue> contents) {
         try (Stave store = open(crashed)) {
             assertEquals(contents, StoreModel.contents(store), "after a crash right after recovery");
@@ -139,7 +135,7 @@ final class RecoveryChecker {
         assertEquals(List.of(), crashed.leaks());
     }
 
-    /** On a full disk recovery makes no hints, and what has none is scanned. */
+    /** On a full disk, recovery writes no hints, so those segments are scanned. */
     private void checkClean(Stave store) {
         RecoveryReport report = store.recoveryReport();
         assertTrue(report.clean() && (report.segmentsScanned() == 0 || tight), report::describe);
@@ -155,7 +151,7 @@ final class RecoveryChecker {
         }
     }
 
-    /** A store that serves from its hints must show the same at every stage of the load. */
+    /** A store that serves from its hints must show the same contents at every stage of the load. */
     private void recoverInBackground(Stave recovered, Map<Integer, ModelValue> contents) {
         SimulatedDirectory directory = copy(left);
         directory.capacity(AMPLE_CAPACITY);
@@ -182,7 +178,7 @@ final class RecoveryChecker {
         assertEquals(List.of(), without.leaks());
     }
 
-    /** What there is of each segment when all that has expired is swept, as it may have been before the crash. */
+    /** Returns per-segment statistics after a sweep, since a sweep may have run before the crash. */
     private static List<String> figures(Stave store) {
         store.planMerge();
         List<String> figures = new ArrayList<>();
@@ -212,8 +208,8 @@ final class RecoveryChecker {
     }
 
     /**
-     * Puts, deletes, merges and closes: all else stays as it was, what was deleted does not come back, and what has
-     * expired hides what is older.
+     * Puts, deletes, merges and closes. Other keys must stay unchanged, deleted keys must not reappear, and expired
+     * values must shadow older ones.
      */
     private RecoveryOutcome workOn(SimulatedDirectory directory, Map<Integer, ModelValue> contents) {
         Map<Integer, ModelValue> expected = new TreeMap<>(contents);
@@ -252,7 +248,7 @@ final class RecoveryChecker {
         return contents.values().stream().anyMatch(held -> held.expiry() != 0);
     }
 
-    /** Time passes: what expires is gone, and a merge of everything brings nothing to light. */
+    /** Advances the clock: expiring values must disappear, and a full merge must resurrect nothing. */
     private void expireAll(Stave store, Map<Integer, ModelValue> contents) {
         if (!anyExpires(contents)) {
             return;
@@ -265,7 +261,7 @@ final class RecoveryChecker {
         assertEquals(expected, StoreModel.contents(store), "after a merge of what has expired");
     }
 
-    /** The clock is set back: of what had expired, each may be there again or not, and nothing older is. */
+    /** Sets the clock back: each expired value may or may not reappear, but no older value may. */
     private void mayHaveExpired(SimulatedDirectory closed, Map<Integer, ModelValue> contents) {
         if (!anyExpires(contents)) {
             return;

@@ -9,7 +9,9 @@ final class RecoveryScripts {
 
     private RecoveryScripts() {}
 
-    /** The first part of each; with what follows a crash, the last put is torn, and all before it is there. */
+    /**
+     * The common prelude of these scripts. The crash that follows tears the last put and keeps everything before it.
+     */
     private static void unforced(ScriptedStore life) {
         life.open();
         life.put(0, 60);
@@ -20,7 +22,7 @@ final class RecoveryScripts {
         life.put(2, 60);
     }
 
-    /** The first bytes of the last write are left, and all before it. */
+    /** Keeps the first bytes of the last write and everything before it. */
     private static CrashState torn(ScriptedStore life, int bytes) {
         return CrashState.torn(life.lastOperation(), bytes);
     }
@@ -51,7 +53,7 @@ final class RecoveryScripts {
         goOn(life);
     }
 
-    /** Several unsealed segments, the first of them cut: the others go. */
+    /** Several unsealed segments; the first is truncated, so the others are dropped. */
     static void cutInFrontOfOthers(ScriptedStore life) throws IOException {
         life.openWithSealerHeld();
         life.put(0, 1700);
@@ -67,7 +69,7 @@ final class RecoveryScripts {
         goOn(life);
     }
 
-    /** Several unsealed segments, whole. */
+    /** Several intact unsealed segments. */
     static void wholeAndUnsealed(ScriptedStore life) throws IOException {
         life.openWithSealerHeld();
         life.put(0, 1700);
@@ -80,7 +82,7 @@ final class RecoveryScripts {
         goOn(life);
     }
 
-    /** A merge was about to be committed: its outputs are strays, and so is a MANIFEST. */
+    /** A merge was about to commit, leaving orphaned outputs and an uninstalled MANIFEST. */
     static void orphans(ScriptedStore life) throws IOException {
         MergeScripts.all(life);
         life.put(1, 60);
@@ -103,7 +105,7 @@ final class RecoveryScripts {
         goOn(life);
     }
 
-    /** Writes meet a keydir that is still loading: they replace and delete keys, and a blob, in pending hints. */
+    /** While the keydir is loading, writes replace and delete keys, including a blob, that are in pending hints. */
     static void writesWhileLoading(ScriptedStore life) throws IOException {
         life.open();
         life.put(0, 1700);
@@ -137,7 +139,7 @@ final class RecoveryScripts {
         life.finishLoad();
     }
 
-    /** The process dies and the machine lives: recovery builds on what was never forced. */
+    /** The process dies but the machine stays up, so recovery builds on unsynced data. */
     static void killed(ScriptedStore life) throws IOException {
         unforced(life);
         life.kill();

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ScriptedStore {
 
-    /** Tiny segments; nothing is merged but by the script. */
+    /** Tiny segments and manual merges. */
     static final Options OPTIONS = ChosenKeydir.in(Options.defaults()
             .segmentLength(4096)
             .blobThreshold(3700)
@@ -60,7 +60,7 @@ final class ScriptedStore {
     /** Scripts do not use this key. */
     static final int FRESH = 10;
 
-    /** What the clock shows first. */
+    /** The clock's initial time. */
     private static final long BEGINNING = 1_000_000;
 
     private static final String STATS_FILE = "STATS.tmp";
@@ -80,9 +80,9 @@ final class ScriptedStore {
     private boolean killed;
 
     /**
-     * A life that begins with this on the disk.
+     * Starts from the given disk image.
      *
-     * @param disguise what the store gets to see in place of the disk
+     * @param disguise wraps the disk that the store sees
      */
     ScriptedStore(SimulatedDirectory image, long seed, UnaryOperator<StoreDirectory> disguise) {
         this.directory = image.keepHistory();
@@ -93,7 +93,7 @@ final class ScriptedStore {
 
     private SimulatedProcess newProcess() {
         SimulatedProcess created = new SimulatedProcess(disguise.apply(directory));
-        created.refuse(STATS_FILE); // which a thread of its own writes now and then
+        created.refuse(STATS_FILE); // written periodically by a background thread
         return created;
     }
 
@@ -114,15 +114,14 @@ final class ScriptedStore {
 
     // ---- the process
 
-    /** Opens the store. */
     void open() {
         open(true, KeydirLoad.EAGER_KEYS);
     }
 
     /**
-     * Opens the store with threads, and has the sealer wait before its first hint, so that what is rolled away from
-     * stays unsealed. Nothing is to be appended to a segment that is more than half full: the next one would be
-     * created, and nobody knows when.
+     * Opens the store with background threads and blocks the sealer before its first hint, so that full segments stay
+     * unsealed. Do not append to a segment that is more than half full: the next one would be created at an
+     * unpredictable time.
      */
     void openWithSealerHeld() {
         open(false, KeydirLoad.EAGER_KEYS);
@@ -159,7 +158,6 @@ final class ScriptedStore {
         notes.end();
     }
 
-    /** Closes the store. */
     void close() {
         begin("close", List.of());
         store().close();
@@ -169,19 +167,19 @@ final class ScriptedStore {
         assertEquals(List.of(), directory.leaks(), "what a closed store has not given back");
     }
 
-    /** The process dies. The disk goes on with all that was handed to it, forced or not. */
+    /** Kills the process. The disk keeps all writes, synced or not. */
     void kill() throws IOException {
         process.kill();
         abandon();
         killed = true;
     }
 
-    /** The index of the operation that was the last one of the disk. */
+    /** Returns the index of the latest disk operation. */
     int lastOperation() {
         return directory.operations() - 1;
     }
 
-    /** The power fails and leaves this. */
+    /** Simulates a power failure that leaves the given state. */
     void crash(CrashState state) throws IOException {
         SimulatedDirectory left = directory.crash(state);
         process.holdHints(false);
@@ -189,7 +187,7 @@ final class ScriptedStore {
         beginAnew(left);
     }
 
-    /** The power fails in a merge, after so many operations, and leaves this. */
+    /** Starts a merge and simulates a power failure after the given number of operations. */
     void crashInMerge(int operations, CrashState state) throws IOException {
         directory.dieAt(directory.operations() + operations);
         assertThrows(StaveException.class, () -> store().merge());
@@ -218,7 +216,7 @@ final class ScriptedStore {
         image.damage(name, content);
     }
 
-    /** What came before was only there to lead up to what is on this disk. */
+    /** Restarts the recording from this image; earlier steps were only setup. */
     private void beginAnew(SimulatedDirectory image) {
         try (Stave recovered = Engine.open(image.afterCrash(CrashState.everything()), OPTIONS.clock(clock), true)) {
             notes.recovered(StoreModel.contents(recovered));
@@ -227,18 +225,18 @@ final class ScriptedStore {
         directory = image.keepHistory();
     }
 
-    /** Closing a store whose disk or process is dead fails, and must give everything back all the same. */
+    /** Closing a store whose disk or process is dead fails, but must still release all resources. */
     private void abandon() {
         try {
             store().close();
         } catch (StaveException e) {
-            // It is dead.
+            // Expected.
         }
         store = null;
         assertEquals(List.of(), directory.leaks(), "what a closed store has not given back");
     }
 
-    /** Ends the script; what it has left open dies. */
+    /** Ends the script and kills the store if it is still open. */
     Recording end(Workload workload, long seed) throws IOException {
         begin("nothing", List.of());
         notes.end();
@@ -251,7 +249,7 @@ final class ScriptedStore {
 
     // ---- writes
 
-    /** What acknowledgements promise from now on. */
+    /** Sets the durability of subsequent writes. */
     void promise(Durability promised) {
         durability = promised;
     }
@@ -260,22 +258,22 @@ final class ScriptedStore {
         return WriteOptions.defaults().durability(durability);
     }
 
-    /** A put of about so many bytes, for a batch. */
+    /** Returns a put of about {@code length} bytes, for a batch. */
     Change change(int key, int length) {
         return changes.put(key, length, 0);
     }
 
-    /** The same, that expires after so many milliseconds. */
+    /** As above, but expires after {@code life} milliseconds. */
     Change expiring(int key, int length, int life) {
         return changes.put(key, length, life);
     }
 
-    /** A put of a value of about so many bytes. */
+    /** Puts a value of about {@code length} bytes. */
     void put(int key, int length) {
         put(key, length, 0);
     }
 
-    /** The same, that expires after so many milliseconds. */
+    /** As above, but expires after {@code life} milliseconds. */
     void put(int key, int length, int life) {
         Change change = expiring(key, length, life);
         WriteOptions how = change.expiry() == 0 ? how() : how().expiry(Instant.ofEpochMilli(change.expiry()));
@@ -283,7 +281,7 @@ final class ScriptedStore {
                         Keys.key(key), WriteGenerator.value(change), how));
     }
 
-    /** A put of about so many bytes that arrive in chunks, the last one first. */
+    /** Uploads about {@code length} bytes in chunks, the last chunk first. */
     void upload(int key, int length) {
         Change change = change(key, length);
         writes("upload " + WriteGenerator.show(change), List.of(change), () -> {
@@ -298,7 +296,7 @@ final class ScriptedStore {
         });
     }
 
-    /** A delete, of a key that is present or absent. */
+    /** Deletes a key, which may be absent. */
     void delete(int key) {
         String what = "delete key " + key;
         if (notes.version(key) == 0) {
@@ -308,7 +306,7 @@ final class ScriptedStore {
         }
     }
 
-    /** A put on the condition that the key has a version: its own, or another. */
+    /** Puts on the condition of the key's current version, or of a wrong one. */
     void compareAndSet(int key, int length, boolean right) {
         Change change = change(key, length);
         long version = notes.version(key);
@@ -321,7 +319,7 @@ final class ScriptedStore {
         }
     }
 
-    /** The key expires after so many milliseconds from now on, or never if that is 0; it is present. */
+    /** Makes an existing key expire in {@code life} milliseconds, or never if that is 0. */
     void setExpiry(int key, int life) {
         byte[] value = Objects.requireNonNull(store().get(Keys.key(key)));
         long expiry = life == 0 ? 0 : clock.millis() + life;
@@ -331,14 +329,13 @@ final class ScriptedStore {
                         Keys.key(key), when, how()));
     }
 
-    /** A batch. */
     void batch(Change... changes) {
         List<Change> all = Arrays.asList(changes);
         writes("batch of " + all.size(), all, () -> store().apply(WriteGenerator.batch(all), how())
                 .firstVersion());
     }
 
-    /** A batch with a condition that does not hold. */
+    /** Applies a batch whose condition fails. */
     void refusedBatch(Change... changes) {
         List<Change> all = Arrays.asList(changes);
         Batch batch = WriteGenerator.batch(all).require(Keys.key(all.get(0).key()), Long.MAX_VALUE);
@@ -346,7 +343,7 @@ final class ScriptedStore {
                 .firstVersion());
     }
 
-    /** A put whose append breaks off after so many bytes: it fails, and the store lives on. */
+    /** Fails a put's append after {@code bytes} bytes. The store keeps running. */
     void putThatBreaksOff(int key, int length, int bytes) {
         Change change = change(key, length);
         begin("put that fails, " + WriteGenerator.show(change), List.of(change));
@@ -357,12 +354,12 @@ final class ScriptedStore {
         notes.end();
     }
 
-    /** The disk has so many bytes from now on. */
+    /** Sets the disk's capacity. */
     void disk(long bytes) {
         directory.capacity(bytes);
     }
 
-    /** Puts values of about so many bytes, over and over, until there is no room for one. */
+    /** Puts values of about {@code length} bytes until the disk is full. */
     void fill(int length) {
         int key = 0;
         while (putIfThereIsRoom(key, length)) {
@@ -404,7 +401,6 @@ final class ScriptedStore {
         notes.end();
     }
 
-    /** Forces everything. */
     void sync() {
         begin("sync", List.of());
         store().sync();
@@ -412,7 +408,7 @@ final class ScriptedStore {
         notes.end();
     }
 
-    /** Nothing is written for a while, so that readers are to see all. */
+    /** Simulates an idle period, after which readers must see all writes. */
     void idle() {
         begin("idle", List.of());
         StoreInternals.periodicSync(store()).mark();
@@ -420,35 +416,32 @@ final class ScriptedStore {
         notes.end();
     }
 
-    // ---- beside the writes
+    // ---- other operations
 
-    /** The clock goes on. */
     void advance(int millis) {
         clock.advance(millis);
         notes.clockWentOn();
     }
 
-    /** What has expired is taken out of the keydir. */
+    /** Removes expired keys from the keydir. */
     void sweep() {
         does("sweep", () -> store().planMerge());
     }
 
-    /** Merges what is worth it. */
+    /** Merges the segments that the store selects. */
     void merge() {
         does("merge", () -> store().merge());
     }
 
-    /** Merges these segments. */
     void merge(Long... segmentIds) {
         does("merge " + Arrays.toString(segmentIds), () -> store().merge(List.of(segmentIds)));
     }
 
-    /** Opens a snapshot: the files that it sees stay. */
+    /** Opens a snapshot, which retains the files it sees. */
     void snapshot() {
         does("snapshot", () -> snapshots.add(store().snapshot()));
     }
 
-    /** Closes all snapshots. */
     void closeSnapshots() {
         does("close snapshots", () -> {
             snapshots.forEach(Snapshot::close);
@@ -463,15 +456,12 @@ final class ScriptedStore {
         notes.end();
     }
 
-    /** As if all versions but the last few below the ceiling had been given out. */
+    /** Skips to just below the version ceiling. */
     void skipVersions() {
         Ceilings.skipVersions(store());
     }
 
-    /**
-     * As if all segment ids but the last few below the ceiling had been used; to be called in the first segment since
-     * the open.
-     */
+    /** Skips to just below the segment id ceiling. Call this before the first roll after an open. */
     void skipSegmentIds() {
         Ceilings.skipSegmentIds(store());
     }

@@ -32,8 +32,8 @@ final class SegmentScripts {
     }
 
     /**
-     * The sealer is held, so that segments pile up that are not sealed: the first is forced, the others are not. Then a
-     * write is forced with all before it.
+     * The sealer is blocked, so unsealed segments pile up, of which only the first is synced. Then one write syncs
+     * everything before it.
      */
     static void unsealed(ScriptedStore life) {
         life.openWithSealerHeld();

@@ -26,25 +26,25 @@ import org.jspecify.annotations.Nullable;
  */
 final class StateSpace {
 
-    /** So many random states are drawn where every subset is tried, and so many where not. */
+    /** The number of random states to add when all subsets are enumerated, and when they are not. */
     private static final int RANDOM_STATES_IF_EXHAUSTIVE = 6;
 
     private static final int RANDOM_STATES = 24;
 
-    /** Of records longer than this, bytes inside are sampled: one in {@link #STEP}. */
+    /** In records longer than this, only one interior byte in {@link #STEP} is a tear point. */
     private static final int LONG = 512;
 
-    /** What is torn at every byte of long records too: so much of the beginning and of the end. */
+    /** Even long records are torn at each of this many bytes at their start and end. */
     private static final int EDGE_BYTES = 40;
 
     private static final int STEP = 64;
 
-    /** How much is lost or left as a whole: sectors, and pages of so many sectors. */
+    /** The units that are lost or kept atomically, in sectors: a sector and a page. */
     private static final int[] UNITS = {1, 4096 / Survival.SECTOR};
 
     private StateSpace() {}
 
-    /** The states at a point where these operations were not forced. */
+    /** Returns the crash states at a point with these unsynced operations. */
     static List<CrashState> at(List<Operation> unsynced, long seed) {
         List<CrashState> states = new ArrayList<>(withoutBytes(unsynced, seed));
         Operation last = lastWrite(unsynced);
@@ -54,7 +54,7 @@ final class StateSpace {
         return states;
     }
 
-    /** The same, but torn at sectors only. */
+    /** As above, but tears writes only at sector boundaries. */
     static List<CrashState> withoutBytes(List<Operation> unsynced, long seed) {
         int random = unsynced.size() <= CrashStates.EXHAUSTIVE ? RANDOM_STATES_IF_EXHAUSTIVE : RANDOM_STATES;
         List<CrashState> states = CrashStates.of(unsynced, random, seed);
@@ -87,7 +87,7 @@ final class StateSpace {
         return null;
     }
 
-    /** Units of sectors, as they lie in the file, that the write has touched. */
+    /** Adds states for the file-aligned units of sectors that the write touched. */
     private static void addUnits(Operation write, int unit, long seed, List<CrashState> states) {
         int first = write.position() / Survival.SECTOR;
         int sectors = (write.position() + write.length() - 1) / Survival.SECTOR - first + 1;

@@ -18,7 +18,7 @@ final class StepLog {
     private final List<Step> steps = new ArrayList<>();
     private long largestVersion;
 
-    // The step that has begun.
+    // The current step.
     private int from;
     private String what = "";
     private History known;
@@ -30,7 +30,7 @@ final class StepLog {
         this.known = history;
     }
 
-    /** A step begins with this operation of the disk, and is to change this; nobody is answered yet. */
+    /** Begins a step at the given disk operation, with changes that are not yet acknowledged. */
     void begin(int operation, String does, List<Change> changes) {
         from = operation;
         what = does;
@@ -42,44 +42,42 @@ final class StepLog {
         }
     }
 
-    /** What was begun has ended, and what it acknowledged was noted. */
+    /** Ends the current step, whose acknowledgements must have been recorded. */
     void end() {
         steps.add(new Step(from, what, known, now, largestVersion));
     }
 
-    /** Writes were acknowledged, as one. */
+    /** Records writes that were acknowledged atomically. */
     void applied(List<Change> changes, long firstVersion) {
         history.applied(changes, firstVersion);
         largestVersion = firstVersion + changes.size() - 1;
     }
 
-    /** Writes failed: they are not visible, and until the next force a crash may show them. */
+    /** Records failed writes. They are invisible, but a crash before the next fsync may expose them. */
     void failed(List<Change> changes) {
         history.unanswered(changes);
     }
 
-    /** No crash may take anything back any more. */
+    /** Records that everything so far is durable. */
     void allDurable() {
         history.allDurable();
     }
 
-    /** A store was opened and shows this. */
+    /** Records the contents found after an open. */
     void recovered(Map<Integer, ModelValue> found) {
         history.recovered(found);
         found.values().forEach(held -> largestVersion = Math.max(largestVersion, held.version()));
     }
 
-    /** The clock went on. */
     void clockWentOn() {
         history.clockWentOn();
     }
 
-    /** Whether no crash may take anything back. */
     boolean allIsDurable() {
         return history.allIsDurable();
     }
 
-    /** The running store must show just this. */
+    /** Asserts that the running store's contents match the history. */
     void mustShow(Map<Integer, ModelValue> found) {
         assertEquals(history.now(), found);
     }
@@ -89,7 +87,7 @@ final class StepLog {
         return history.version(key);
     }
 
-    /** What was done so far was only there to lead up to what comes. */
+    /** Discards the steps so far, which were only setup. */
     void forgetSteps() {
         steps.clear();
     }

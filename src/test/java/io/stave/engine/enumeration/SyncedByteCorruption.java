@@ -31,12 +31,12 @@ import java.util.SplittableRandom;
  */
 record SyncedByteCorruption(String file, int offset) {
 
-    /** So many bytes of each segment are tried. */
+    /** Bytes to corrupt per segment. */
     private static final int TRIED = 2;
 
     private static final Set<String> LOCK_FILES = Set.of("LOCK", "OWNER");
 
-    /** Some damage to each segment of which anything is synced. */
+    /** Returns corruptions for each segment that has synced data. */
     static List<SyncedByteCorruption> to(SimulatedDirectory left, long seed) {
         List<SyncedByteCorruption> damages = new ArrayList<>();
         SplittableRandom random = new SplittableRandom(seed);
@@ -61,7 +61,7 @@ record SyncedByteCorruption(String file, int offset) {
         return damages;
     }
 
-    /** How far the segment is synced, by itself or by the MANIFEST. */
+    /** Returns the segment's synced length, according to its own contents or the MANIFEST. */
     private static long synced(SimulatedDirectory directory, Manifest manifest, ListedSegment segment)
             throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
@@ -73,13 +73,13 @@ record SyncedByteCorruption(String file, int offset) {
         }
     }
 
-    /** Reads what this prints. */
+    /** Parses the output of {@code toString}. */
     static SyncedByteCorruption parse(String text) {
         int at = text.indexOf('@');
         return new SyncedByteCorruption(text.substring(0, at), Integer.parseInt(text.substring(at + 1)));
     }
 
-    /** What is left, with the damage. */
+    /** Returns a copy of the disk with this corruption applied. */
     SimulatedDirectory done(SimulatedDirectory left) {
         SimulatedDirectory damaged = left.afterCrash(CrashState.everything());
         try {
@@ -92,7 +92,7 @@ record SyncedByteCorruption(String file, int offset) {
         return damaged;
     }
 
-    /** Demands that a damaged directory is refused. */
+    /** Asserts that opening the corrupted directory fails. */
     static void judge(SimulatedDirectory damaged, long now) {
         assertThrows(
                 CorruptionException.class,

@@ -13,30 +13,30 @@ final class VisibilityObserver {
     private final Supplier<Map<Integer, ModelValue>> visible;
     private final Supplier<Map<Integer, ModelValue>> leftByACrash;
 
-    /** The thread that writes; others do things of their own. */
+    /** The writing thread; operations of other threads are ignored. */
     private @Nullable Thread watched;
 
     private Map<Integer, ModelValue> before = Map.of();
     private @Nullable Throwable seenTooEarly;
 
     /**
-     * A watch.
+     * Creates an observer.
      *
-     * @param visible what the store shows
-     * @param leftByACrash what it would show if all were lost that was not forced
+     * @param visible the store's visible contents
+     * @param leftByACrash its contents if all unsynced data were lost
      */
     VisibilityObserver(Supplier<Map<Integer, ModelValue>> visible, Supplier<Map<Integer, ModelValue>> leftByACrash) {
         this.visible = visible;
         this.leftByACrash = leftByACrash;
     }
 
-    /** A write begins that will be forced; all before it is durable. */
+    /** Called before a synced write, when all earlier writes are durable. */
     void begin() {
         before = visible.get();
         watched = Thread.currentThread();
     }
 
-    /** The disk is about to be changed; returns true. */
+    /** Called before each disk modification; always returns true. */
     boolean look() {
         if (Thread.currentThread() == watched) {
             try {
@@ -45,13 +45,13 @@ final class VisibilityObserver {
                     assertEquals(leftByACrash.get(), seen);
                 }
             } catch (RuntimeException | Error e) {
-                seenTooEarly = e; // not thrown from here: the store would take it for a failure of its disk
+                seenTooEarly = e; // not thrown here: the store would treat it as a disk failure
             }
         }
         return true;
     }
 
-    /** The write was acknowledged. */
+    /** Called when the write is acknowledged. */
     void end() {
         watched = null;
         if (seenTooEarly != null) {

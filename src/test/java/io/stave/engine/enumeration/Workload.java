@@ -12,7 +12,7 @@ import java.util.function.UnaryOperator;
 
 /** The crash test scripts, under the names that failures print. */
 enum Workload {
-    /** The only one that draws the identity of its store anew each time, for it begins with an empty directory. */
+    /** The only workload that generates a new store id each time, since it starts with an empty directory. */
     CREATE(WriteScripts::create),
     PUT(WriteScripts::put),
     UNFORCED(WriteScripts::unforced),
@@ -60,12 +60,12 @@ enum Workload {
         this.script = script;
     }
 
-    /** Runs the script once. The seed draws all lengths, and the identity of the store. */
+    /** Runs the script once. The seed determines all lengths and the store id. */
     Recording record(long seed) {
         return record(seed, directory -> directory);
     }
 
-    /** The same on a disk that is not what it seems. */
+    /** As above, on a wrapped disk. */
     Recording record(long seed, UnaryOperator<StoreDirectory> disguise) {
         try {
             ScriptedStore life = new ScriptedStore(image(seed), seed * values().length + ordinal(), disguise);

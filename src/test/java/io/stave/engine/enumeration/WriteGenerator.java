@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 /** Generates writes whose values are unique and whose lengths depend on the seed. */
 final class WriteGenerator {
 
-    /** Shorter values are as long as they are asked for. */
+    /** Shorter values get exactly the requested length. */
     private static final int SHORT = 8;
 
     private final TestClock clock;
@@ -26,7 +26,7 @@ final class WriteGenerator {
     }
 
     /**
-     * A put of a value of about so many bytes, an eighth more or less, that expires after so many milliseconds, or
+     * Returns a put of {@code length} bytes, give or take an eighth, that expires after {@code life} milliseconds, or
      * never if that is 0.
      */
     Change put(int key, int length, int life) {
@@ -37,12 +37,11 @@ final class WriteGenerator {
         return new Change(key, Keys.value(++made, about), life == 0 ? 0 : clock.millis() + life);
     }
 
-    /** A delete. */
+    /** Returns a delete. */
     static Change gone(int key) {
         return new Change(key, null);
     }
 
-    /** A batch of changes. */
     static Batch batch(List<Change> changes) {
         Batch batch = new Batch();
         for (Change change : changes) {
@@ -59,12 +58,11 @@ final class WriteGenerator {
         return batch;
     }
 
-    /** The value of a put. */
     static byte[] value(Change change) {
         return Objects.requireNonNull(change.value());
     }
 
-    /** A put in words. */
+    /** Describes a put. */
     static String show(Change change) {
         return "key " + change.key() + ", " + value(change).length + " bytes"
                 + (change.expiry() == 0 ? "" : " until " + change.expiry());

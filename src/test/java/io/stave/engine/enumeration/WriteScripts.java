@@ -8,7 +8,7 @@ import java.time.Duration;
 /** Crash test scripts for writes, mostly within one segment. */
 final class WriteScripts {
 
-    /** Never over while a script runs. */
+    /** Never elapses while a script runs. */
     private static final Durability INTERVAL = Durability.interval(Duration.ofHours(1));
 
     private WriteScripts() {}
@@ -34,7 +34,7 @@ final class WriteScripts {
         life.delete(11);
     }
 
-    /** The operations that a crash decides about pile up to more than can be tried in every subset. */
+    /** Accumulates more unsynced operations than can be enumerated in all subsets. */
     static void unforced(ScriptedStore life) {
         life.open();
         life.put(0, 40);
@@ -60,7 +60,7 @@ final class WriteScripts {
         life.delete(5);
     }
 
-    /** Sync markers that no group has brought, and groups behind them. */
+    /** Sync markers appended while idle, followed by more write groups. */
     static void idle(ScriptedStore life) {
         life.open();
         life.put(0, 40);
@@ -123,7 +123,7 @@ final class WriteScripts {
         life.open();
     }
 
-    /** Appends break off and are undone; the next ones go to the same place. */
+    /** Appends fail partway and are rolled back; the next ones reuse the offset. */
     static void brokenOff(ScriptedStore life) {
         life.open();
         life.put(0, 100);

@@ -64,12 +64,12 @@ class JfrEventsTest {
 
     private SimulatedDirectory disk = new SimulatedDirectory();
 
-    /** What is recorded. */
+    /** The code to run during a recording. */
     private interface Work {
         void run() throws Exception;
     }
 
-    /** The events of one kind, in the order in which they began, with whatever threshold. */
+    /** Records events of one type with the given threshold, and returns them in order of start time. */
     private List<RecordedEvent> record(String name, Duration threshold, Work work) throws Exception {
         Path file = files.resolve("recording.jfr");
         try (Recording recording = new Recording()) {
@@ -316,7 +316,7 @@ class JfrEventsTest {
         }
     }
 
-    /** Forces and operations are many: what a recording takes of them by default are the slow ones. */
+    /** Fsyncs and operations are frequent, so by default only slow ones are recorded. */
     @Test
     void eventsHaveDescriptionsAndDocumentedThresholds() throws Exception {
         List<RecordedEvent> unused = record("io.stave.Open", () -> open().close());

@@ -25,7 +25,7 @@ class WithoutFlightRecorderTest {
         assertEquals(List.of("key true false", "key true false"), run("--limit-modules", "java.base,jdk.unsupported"));
     }
 
-    /** To register them takes a quarter of the first open of a process. */
+    /** Registering them takes a quarter of the time of a process's first open. */
     @Test
     void eventsAreNotRegisteredUntilRecordingStarts() throws Exception {
         Path loaded = directory.resolve("loaded");
@@ -35,7 +35,7 @@ class WithoutFlightRecorderTest {
         assertTrue(classes.stream().noneMatch(line -> line.contains(" " + StaveEvent.class.getName() + " ")));
     }
 
-    /** What the program prints. */
+    /** Runs the program and returns its output. */
     private List<String> run(String... flags) throws Exception {
         List<String> command = new ArrayList<>();
         command.add(ChildJvm.thisJava().resolve("bin/java").toString());

@@ -11,19 +11,19 @@ import java.lang.reflect.Field;
  */
 public final class Ceilings {
 
-    /** So many are left below the ceiling. */
+    /** The number of values left below the ceiling. */
     private static final int HEADROOM = 2;
 
     private Ceilings() {}
 
-    /** The next version is one of the last few below the ceiling that the MANIFEST holds now. */
+    /** Advances the next version to just below the MANIFEST's current ceiling. */
     public static void skipVersions(Stave store) {
         StoreComponents components = (StoreComponents) get(store, "components");
         ManifestEditor manifestEditor = (ManifestEditor) get(components, "manifestEditor");
         set(components.writeQueue, "nextSequence", manifestEditor.sequenceCeiling() - HEADROOM + 1);
     }
 
-    /** The next segment id is one of the last few below the ceiling. */
+    /** Advances the next segment id to just below the ceiling. */
     public static void skipSegmentIds(Stave store) {
         Object manifestEditor = get(get(store, "components"), "manifestEditor");
         long next = (long) get(manifestEditor, "nextSegmentId");

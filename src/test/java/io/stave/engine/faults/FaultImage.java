@@ -32,15 +32,15 @@ record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, l
             .blobChunkLength(128 * 1024)
             .mergePolicy(MergePolicy.manual());
 
-    /** The bytes of a disk that is nearly full. */
+    /** The capacity of a nearly full disk, in bytes. */
     private static final long FULL_DISK = 32 << 10;
 
-    /** When the clock begins to go. */
+    /** The clock's initial time. */
     private static final long BEGINNING = 1_000_000;
 
-    /** How the store was left. */
+    /** The state in which the store was left. */
     enum Kind {
-        /** There is none. */
+        /** No store. */
         EMPTY,
         /** Closed, with dead records and a tombstone. */
         CLOSED,
@@ -48,13 +48,13 @@ record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, l
         WITHOUT_HINTS,
         /** Not closed, and the last put is torn. */
         TORN,
-        /** A merge was about to be committed. */
+        /** A merge was about to commit. */
         IN_MERGE,
         /** Closed, with many segments. */
         LARGE,
-        /** Closed, on a disk that is nearly full: some of it is held in RESERVE. */
+        /** Closed, on a nearly full disk, part of which RESERVE holds. */
         FULL,
-        /** Closed, with values of which half will have expired soon, and what they hide. */
+        /** Closed, with values of which half expire soon, and the older values that they shadow. */
         EXPIRING
     }
 
@@ -113,7 +113,7 @@ record FaultImage(SimulatedDirectory files, Map<Integer, ModelValue> contents, l
         return directory.afterCrash(CrashState.everything());
     }
 
-    /** What must be there. */
+    /** Returns the history of the expected contents. */
     History history(TestClock clock) {
         History history = new History(clock::millis);
         contents.entrySet().stream()

@@ -30,13 +30,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class FaultReaders {
 
-    /** A walk that has failed so often will not get any further. */
+    /** A scan that has failed this often will make no more progress. */
     private static final int MAX_FAILURES = 2;
 
     private final SimulatedDirectory directory;
     private final TestClock clock;
 
-    /** Does something that may fail because an operation does, and says whether it has not. */
+    /** Runs an action that an injected fault may fail, and returns whether it succeeded. */
     private final Predicate<Runnable> attempt;
 
     private @Nullable Snapshot snapshot;
@@ -45,7 +45,7 @@ final class FaultReaders {
     private @Nullable ReadOnlyStave reader;
     private Map<Integer, ModelValue> shown = Map.of();
 
-    /** What the store showed, one state after the other. */
+    /** The successive states of the store. */
     private final List<Map<Integer, ModelValue>> states = new ArrayList<>();
 
     FaultReaders(SimulatedDirectory directory, TestClock clock, Predicate<Runnable> attempt) {
@@ -54,7 +54,7 @@ final class FaultReaders {
         this.attempt = attempt;
     }
 
-    /** The store shows this now. */
+    /** Records the store's current contents. */
     void showsMoment(Map<Integer, ModelValue> contents) {
         states.add(contents);
     }
@@ -64,7 +64,10 @@ final class FaultReaders {
         boolean unused = attempt.test(() -> snapshot = store.snapshot());
     }
 
-    /** A walk shows all of the moment. Where it fails it goes on when asked again, unless what fails fails for good. */
+    /**
+     * A scan must return the snapshot's full contents. After a failure it resumes on the next call, unless the fault is
+     * permanent.
+     */
     void walkSnapshot() {
         Snapshot walked = snapshot;
         if (walked == null) {
@@ -110,7 +113,7 @@ final class FaultReaders {
         assertTrue(!opened || states.contains(shown), () -> "the reader shows " + shown);
     }
 
-    /** A refresh goes forward or, if it fails, nowhere. */
+    /** A refresh must advance the reader or, if it fails, leave it unchanged. */
     void refresh(Map<Integer, ModelValue> contents) {
         ReadOnlyStave open = reader;
         if (open == null) {

@@ -39,13 +39,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class FaultRun {
 
-    /** More than a disk that is nearly full takes. */
+    /** More than fit on a nearly full disk. */
     private static final int MAX_PUTS = 30;
 
-    /** No file takes less. */
+    /** The minimum space that a file occupies. */
     private static final long BLOCK_SIZE = 4096;
 
-    /** Room for everything. */
     private static final long AMPLE_CAPACITY = 1L << 40;
 
     private static final int[] BATCH_KEYS = {1, 2, 3, 1, 8};
@@ -62,10 +61,10 @@ final class FaultRun {
     private @Nullable Stave store;
     private int written;
 
-    /** A disk that is nearly full may refuse without a fault. */
+    /** A nearly full disk may reject writes without an injected fault. */
     private final boolean tight;
 
-    /** Somebody was told that the store has stopped. */
+    /** Whether a call has reported that the store stopped. */
     private boolean stopped;
 
     FaultRun(FaultImage image, FaultScenario deed, int k, Fault fault, boolean everAfter) {
@@ -119,7 +118,7 @@ final class FaultRun {
         }
     }
 
-    /** Does something that may fail, with an exception of ours and after an operation failed. */
+    /** Runs an action that may fail, but only with a Stave exception and after a disk operation has failed. */
     private boolean attempt(Runnable action) {
         try {
             action.run();
@@ -141,7 +140,7 @@ final class FaultRun {
 
     // ---- writes
 
-    /** What acknowledgements promise from now on. */
+    /** Sets the durability of subsequent writes. */
     void promise(Durability promised) {
         durability = promised;
     }
@@ -170,7 +169,7 @@ final class FaultRun {
         return writes(List.of(new Change(key, value)), () -> open().put(Keys.key(key), value, how()));
     }
 
-    /** A put that expires after so many milliseconds. */
+    /** Puts a value that expires after {@code life} milliseconds. */
     void put(int key, int length, int life) {
         byte[] value = nextValue(length);
         long expiry = clock.millis() + life;
@@ -178,7 +177,7 @@ final class FaultRun {
         writes(List.of(new Change(key, value, expiry)), () -> open().put(Keys.key(key), value, how));
     }
 
-    /** A put that arrives in chunks. */
+    /** Uploads a value in chunks. */
     void upload(int key, int length) {
         byte[] value = nextValue(length);
         boolean unused = writes(List.of(new Change(key, value)), () -> {
@@ -192,7 +191,7 @@ final class FaultRun {
         });
     }
 
-    /** A full disk alone keeps nobody from deleting. */
+    /** A full disk alone must not prevent a delete. */
     void delete(int key) {
         if (history.version(key) != 0) {
             boolean deleted = writes(List.of(new Change(key, null)), () -> open().delete(Keys.key(key), how()));
@@ -212,7 +211,7 @@ final class FaultRun {
         }
     }
 
-    /** The key expires after so many milliseconds, or never if that is 0. */
+    /** Makes the key expire in {@code life} milliseconds, or never if that is 0. */
     void setExpiry(int key, int life) {
         ModelValue held = history.now().get(key);
         if (held != null) {
@@ -248,17 +247,17 @@ final class FaultRun {
         }
     }
 
-    /** The versions below the ceiling are nearly used up. */
+    /** Skips to just below the version ceiling. */
     void skipVersions() {
         Ceilings.skipVersions(open());
     }
 
-    /** Nearly all segment ids below the ceiling are used up. */
+    /** Skips to just below the segment id ceiling. */
     void skipSegmentIds() {
         Ceilings.skipSegmentIds(open());
     }
 
-    /** Puts until one is refused, or as many as the disk can never take. */
+    /** Puts values until one is rejected, at most {@code MAX_PUTS}. */
     void fill(int length) {
         int key = 0;
         while (key < MAX_PUTS && put(key % 6, length)) {
@@ -266,12 +265,12 @@ final class FaultRun {
         }
     }
 
-    /** Somebody else has taken what was left of the disk. */
+    /** Simulates another process filling the disk. */
     void nothingIsLeft() {
         directory.takeWhatIsFree();
     }
 
-    // ---- beside the writes
+    // ---- other operations
 
     void advance(int millis) {
         clock.advance(millis);
@@ -323,8 +322,8 @@ final class FaultRun {
     }
 
     /**
-     * A close that fails closes nevertheless; that of a store that has stopped, and has said so, forces nothing and
-     * says nothing.
+     * A failed close still closes the store. Once the store has reported that it stopped, close neither syncs nor
+     * throws.
      */
     void close() {
         if (attempt(open()::close) && !stopped) {
@@ -333,9 +332,9 @@ final class FaultRun {
         store = null;
     }
 
-    // ---- what must hold
+    // ---- invariants
 
-    /** What was acknowledged can be read, and what failed cannot. */
+    /** Asserts that acknowledged writes are readable and failed ones are not. */
     private void shows() {
         Map<Integer, ModelValue> contents = contents();
         if (contents != null) {
@@ -344,7 +343,7 @@ final class FaultRun {
         }
     }
 
-    /** What the store shows; null if what it shows from blobs, which are files, cannot be read for good. */
+    /** Returns the store's contents, or null if a permanent fault makes its blob files unreadable. */
     private @Nullable Map<Integer, ModelValue> contents() {
         try {
             return StoreModel.contents(open());
@@ -356,7 +355,7 @@ final class FaultRun {
         }
     }
 
-    /** When nothing fails any more the store writes on, unless it has stopped: then it says so. */
+    /** Once the faults end, the store must accept writes again, or report that it has stopped. */
     private void goesOnOrRefuses() {
         directory.heal();
         directory.capacity(AMPLE_CAPACITY);
@@ -374,10 +373,7 @@ final class FaultRun {
         shows();
     }
 
-    /**
-     * Recovery has no more room than the store had; it may be refused for want of that, and then there is more for the
-     * next.
-     */
+    /** Recovery first gets the same capacity as the store. If it fails for lack of space, the retry gets more. */
     private SimulatedDirectory leftAndOpens(CrashState state) {
         SimulatedDirectory first = directory.afterCrash(state);
         if (!tight) {

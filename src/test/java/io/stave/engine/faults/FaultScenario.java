@@ -92,7 +92,7 @@ enum FaultScenario {
         run.mergeOldest(3);
         run.merge();
     }),
-    /** Open on a disk that is nearly full. */
+    /** Opens on a nearly full disk. */
     OPEN_FULL(Kind.FULL),
     /** The disk is filled, emptied and filled again. */
     FILL(Kind.FULL, run -> {
@@ -102,7 +102,7 @@ enum FaultScenario {
         run.merge();
         run.fill(900);
     }),
-    /** Somebody else takes all that is left: a MANIFEST finds no room until RESERVE gives some. */
+    /** Another process fills the disk, so a MANIFEST fits only after RESERVE releases space. */
     DISK_TAKEN(Kind.FULL, run -> {
         run.nothingIsLeft();
         run.skipSegmentIds();
@@ -181,22 +181,21 @@ enum FaultScenario {
         this.deed = deed;
     }
 
-    /** What is on the disk before. */
+    /** Returns the initial disk image. */
     Kind image() {
         return image;
     }
 
-    /** Whether what fails is the open itself. */
+    /** Whether the fault is injected into the open itself. */
     boolean failsInOpen() {
         return inOpen;
     }
 
-    /** Whether nothing is changed, so that only what reads can fail. */
+    /** Whether the scenario modifies nothing, so that only reads can fail. */
     boolean onlyReads() {
         return this == READ_ONLY_WITHOUT_HINTS;
     }
 
-    /** Whether it writes values that are read from files of their own. */
     boolean writesBlobs() {
         return name().startsWith("BLOB");
     }

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("proof")
 class FaultSweepTest {
 
-    /** From one operation that fails to the next. */
+    /** Stride between the operations that are made to fail. */
     private static final int STEP = TestDepth.of(31, 1, 1);
 
     private static long operations;

@@ -16,7 +16,7 @@ public final class BytesFile implements ReadableFile {
         this.claimed = bytes.length;
     }
 
-    /** Makes {@link #length} say something else than what can be read: the file became shorter since. */
+    /** Makes {@link #length} differ from the readable length, as if the file had since been truncated. */
     public BytesFile claiming(long length) {
         claimed = length;
         return this;

@@ -25,7 +25,7 @@ final class CallGate {
         dead = true;
     }
 
-    /** Crashes before the operation of this index. */
+    /** Crashes before the operation with this index. */
     void dieAt(int index) {
         deathAt = index;
     }
@@ -34,20 +34,20 @@ final class CallGate {
         return dead;
     }
 
-    /** A call of the directory that changes nothing. */
+    /** Checks a non-modifying directory call. */
     void call(Fault.Call call, String name) throws IOException {
         ensureOpen();
         fail(faults.next(call), name);
     }
 
-    /** A call of the directory that changes something: fails now, or returns the fault to fail with afterwards. */
+    /** Checks a modifying directory call: throws now, or returns the fault to throw after the call. */
     @Nullable
     Fault change(int index, Fault.Call call, String name) throws IOException {
         ensureOpen();
         return changeOfOpenFile(index, call, name);
     }
 
-    /** The same of a file, which may be open longer than the directory. */
+    /** As above, for a file, which may stay open after the directory is closed. */
     @Nullable
     Fault changeOfOpenFile(int index, Fault.Call call, String name) throws IOException {
         ensureAlive(index, name);
@@ -70,7 +70,7 @@ final class CallGate {
         }
     }
 
-    /** @param index of the operation that is about to be done */
+    /** Throws if the disk crashes at or before the operation with this index. */
     void ensureAlive(int index, String name) throws IOException {
         dead |= index >= deathAt;
         if (dead) {

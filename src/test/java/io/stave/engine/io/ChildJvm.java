@@ -15,17 +15,17 @@ import java.util.stream.Stream;
 public final class ChildJvm {
     private static final long TIMEOUT_SECONDS = 600;
 
-    /** How it ended and all it printed. */
+    /** A process's exit code and output. */
     public record Outcome(int exit, String out, String err) {}
 
     private ChildJvm() {}
 
-    /** The Java that runs this test. */
+    /** Returns the Java home of this JVM. */
     public static Path thisJava() {
         return Path.of(System.getProperty("java.home"));
     }
 
-    /** The Java homes beside this one, and this one, whose version is at least so high; the highest first. */
+    /** Returns the newest Java home of at least this version, among this JVM's and its sibling directories. */
     static Optional<Path> newest(int atLeast) throws IOException {
         try (Stream<Path> homes = Files.list(thisJava().toRealPath().getParent())) {
             return Stream.concat(homes, Stream.of(thisJava()))
@@ -42,11 +42,10 @@ public final class ChildJvm {
                     .findFirst()
                     .orElse(0);
         } catch (IOException | NumberFormatException e) {
-            return 0; // no Java
+            return 0; // not a Java home
         }
     }
 
-    /** The command that runs the program. */
     static List<String> command(Path java, List<String> flags, String... arguments) {
         List<String> command = new ArrayList<>();
         command.add(java.resolve("bin/java").toString());
@@ -58,12 +57,12 @@ public final class ChildJvm {
         return command;
     }
 
-    /** Runs it to its end. */
+    /** Runs the program to completion. */
     static Outcome run(Path java, List<String> flags, String... arguments) throws Exception {
         return run(command(java, flags, arguments));
     }
 
-    /** Runs a command of its own to its end. */
+    /** Runs an arbitrary command to completion. */
     public static Outcome run(List<String> command) throws Exception {
         Path out = Files.createTempFile("child", ".out");
         Path err = Files.createTempFile("child", ".err");

@@ -12,65 +12,67 @@ import java.util.function.IntFunction;
 public interface CrashState {
 
     /**
-     * Chooses for one operation.
+     * Decides what survives of one operation.
      *
-     * @param operation an operation that was not forced
-     * @param position its place among those not forced, from 0, in the order of the log
-     * @param count how many were not forced
+     * @param operation an unsynced operation
+     * @param position its zero-based position among the unsynced operations, in log order
+     * @param count the number of unsynced operations
      */
     Survival of(Operation operation, int position, int count);
 
-    /** Only what was forced is left. */
+    /** Keeps only what was synced. */
     static CrashState syncedOnly() {
         return named("syncedOnly", (op, position, count) -> Survival.dropped());
     }
 
-    /** All is left, as after the death of a process whose system lives on. */
+    /** Keeps everything, as when a process dies but the OS keeps running. */
     static CrashState everything() {
         return named("everything", (op, position, count) -> Survival.whole());
     }
 
-    /** All that happened to names is left, and of the bytes only what was forced. */
+    /** Keeps all directory operations, but only synced file data. */
     static CrashState namesOnly() {
         return named("namesOnly", (op, position, count) -> op.kind().ofNames() ? Survival.whole() : Survival.dropped());
     }
 
-    /** All bytes are left, and no name but those that were forced. */
+    /** Keeps all file data, but only synced directory operations. */
     static CrashState bytesOnly() {
         return named("bytesOnly", (op, position, count) -> op.kind().ofBytes() ? Survival.whole() : Survival.dropped());
     }
 
-    /** The first n of the operations not forced are left. */
+    /** Keeps the first n unsynced operations. */
     static CrashState prefix(int n) {
         return named("prefix " + n, (op, position, count) -> position < n ? Survival.whole() : Survival.dropped());
     }
 
-    /** These of the operations not forced are left, by their place among them. */
+    /** Keeps the unsynced operations at these positions. */
     static CrashState subset(BitSet positions) {
         BitSet kept = (BitSet) positions.clone();
         return named(
                 "subset " + kept, (op, position, count) -> kept.get(position) ? Survival.whole() : Survival.dropped());
     }
 
-    /** All is left but one operation, by its index in the log. */
+    /** Keeps everything except the operation with this log index. */
     static CrashState without(int index) {
         return named(
                 "without #" + index,
                 (op, position, count) -> op.index() != index ? Survival.whole() : Survival.dropped());
     }
 
-    /** Of the operations not forced only one is left, by its index in the log. */
+    /** Of the unsynced operations, keeps only the one with this log index. */
     static CrashState only(int index) {
         return named(
                 "only #" + index, (op, position, count) -> op.index() == index ? Survival.whole() : Survival.dropped());
     }
 
-    /** All before an operation is left, and the first bytes of it. */
+    /** Keeps everything before an operation, and its first bytes. */
     static CrashState torn(int index, int bytes) {
         return upTo("torn #" + index + " at " + bytes, index, i -> Survival.first(bytes));
     }
 
-    /** All before an operation is left, and of it the length and some sectors, counted from the first it touches. */
+    /**
+     * Keeps everything before an operation, its length, and some of its sectors, numbered from the first it touches.
+     */
     static CrashState sectors(int index, BitSet sectors) {
         BitSet kept = (BitSet) sectors.clone();
         return upTo(
@@ -80,8 +82,8 @@ public interface CrashState {
     }
 
     /**
-     * All before an operation is left and all of it, but for random bytes in some sectors, counted from the first it
-     * touches.
+     * Keeps everything up to and including an operation, but with random bytes in some of its sectors, numbered from
+     * the first it touches.
      */
     static CrashState garbage(int index, BitSet sectors, long seed) {
         BitSet spoilt = (BitSet) sectors.clone();
@@ -91,27 +93,27 @@ public interface CrashState {
                 first -> Survival.garbage(seed, sector -> spoilt.get(sector - first)));
     }
 
-    /** All before an operation is left, and of it the length, with zeros where the file was shorter. */
+    /** Keeps everything before an operation, and only its length, with zeros where it extended the file. */
     static CrashState lengthOnly(int index) {
         return upTo("lengthOnly #" + index, index, i -> Survival.lengthOnly());
     }
 
-    /** All before an operation is left, and random bytes in place of its own. */
+    /** Keeps everything before an operation, and replaces its bytes with random ones. */
     static CrashState garbage(int index, long seed) {
         return upTo("garbage #" + index + " seed " + seed, index, i -> Survival.garbage(seed));
     }
 
-    /** Anything a disk might do, always the same for one seed. See {@link RandomCrashState}. */
+    /** Returns an arbitrary state determined by the seed. See {@link RandomCrashState}. */
     static CrashState random(long seed) {
         return new RandomCrashState(seed);
     }
 
-    /** The state that prints this name. */
+    /** Returns the state with this printed name. */
     static CrashState parse(String name) {
         return CrashStateName.parse(name);
     }
 
-    /** A state with a name to print. */
+    /** Gives a state a printable name. */
     static CrashState named(String name, CrashState choice) {
         return new CrashState() {
             @Override
@@ -126,7 +128,9 @@ public interface CrashState {
         };
     }
 
-    /** All before an operation is left, and of it what is chosen by the number of the first sector that it touches. */
+    /**
+     * Keeps everything before an operation; what survives of it depends on the number of the first sector it touches.
+     */
     private static CrashState upTo(String name, int index, IntFunction<Survival> last) {
         return named(name, (op, position, count) -> {
             if (op.index() == index) {

@@ -7,19 +7,19 @@ import java.util.List;
 /** Generates the crash states worth testing at one point. */
 public final class CrashStates {
 
-    /** Up to so many operations not forced, every subset of them is tried. */
+    /** The maximum number of unsynced operations for which every subset is tried. */
     public static final int EXHAUSTIVE = 10;
 
     private CrashStates() {}
 
     /**
-     * Nothing and everything; every subset if there are few operations, else every prefix, each operation alone and all
-     * but each, names without bytes and bytes without names; every write torn at each sector, at its last byte, without
-     * bytes and with random ones; and random states.
+     * Returns the crash states to try. These are: nothing and everything; every subset if there are few operations,
+     * otherwise every prefix, each operation alone, all but each, names only and bytes only; every write torn at each
+     * sector and at its last byte, without its bytes and with random ones; and random states.
      *
-     * @param unsynced what a crash decides about
-     * @param random how many random states
-     * @param seed of the first of them; the others follow
+     * @param unsynced the operations that a crash may lose
+     * @param random the number of random states
+     * @param seed the seed of the first random state; the others use successive seeds
      */
     public static List<CrashState> of(List<Operation> unsynced, int random, long seed) {
         List<CrashState> states = new ArrayList<>();

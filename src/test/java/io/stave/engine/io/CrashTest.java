@@ -29,7 +29,7 @@ class CrashTest {
         return new String(directory.content(name), UTF_8);
     }
 
-    /** A file with durable content and a durable name, still open. */
+    /** Returns an open file whose content and name are durable. */
     private WritableFile durable(String name, String content) throws IOException {
         WritableFile file = disk.create(name);
         write(file, content, 0);
@@ -44,7 +44,7 @@ class CrashTest {
         return CrashState.subset(set);
     }
 
-    // ---- names and bytes become durable apart
+    // ---- names and contents become durable independently
 
     @Test
     void syncedFileIsLostWithoutDirectorySync() throws IOException {
@@ -143,7 +143,7 @@ class CrashTest {
         assertEquals(List.of(), disk.unsynced());
     }
 
-    // ---- what may be left of writes
+    // ---- what survives of writes
 
     @Test
     void writesSurviveInAnySubset() throws IOException {
@@ -309,7 +309,7 @@ class CrashTest {
         assertEquals("new", text(disk.afterCrash(CrashState.bytesOnly()), "a"));
     }
 
-    // ---- the dead and the living
+    // ---- the directory after a crash
 
     @Test
     void crashedDirectoryIsReadableButRejectsWrites() throws IOException {

@@ -37,7 +37,7 @@ public final class Fault {
         WRITE,
         /** {@link WritableFile#extend} */
         EXTEND,
-        /** {@link WritableFile#force()}, and that in {@link StoreDirectory#truncate} */
+        /** {@link WritableFile#force()}, and the fsync in {@link StoreDirectory#truncate} */
         FORCE,
         /** {@link ReadableFile#length()} */
         LENGTH,
@@ -58,27 +58,27 @@ public final class Fault {
             Call.EXTEND,
             Call.FORCE);
 
-    /** Any call fails and has done nothing; a force also loses for ever what it should have made durable. */
+    /** Fails any call without effect. A failed fsync also permanently loses the data it should have made durable. */
     public static final Fault EIO = new Fault("EIO", "Input/output error", EnumSet.allOf(Call.class), 0);
 
-    /** Any call that changes something does it all, and fails nevertheless. */
+    /** Fails any modifying call after it has taken full effect. */
     public static final Fault EIO_LATE = new Fault("EIO_LATE", "Input/output error", CHANGES, Integer.MAX_VALUE);
 
-    /** The disk is full: nothing is created or extended; of a write half is done. */
+    /** The disk is full: nothing is created or extended, and a write stops halfway. */
     public static final Fault ENOSPC = new Fault(
             "ENOSPC",
             NoSpaceException.NO_SPACE,
             EnumSet.of(Call.CREATE, Call.LINK, Call.RENAME, Call.WRITE, Call.EXTEND, Call.LOCK, Call.ALLOCATE),
             -1);
 
-    /** Half of a write is done, then it fails. */
+    /** Fails a write halfway. */
     public static final Fault SHORT_WRITE = new Fault("SHORT_WRITE", "Input/output error", EnumSet.of(Call.WRITE), -1);
 
     private final String name;
     private final String reason;
     private final Set<Call> calls;
 
-    /** How many bytes of a write are done; -1 for half of them, the greatest for all of any call. */
+    /** The number of bytes written before the failure: -1 for half, {@code Integer.MAX_VALUE} to complete any call. */
     private final int done;
 
     private Fault(String name, String reason, Set<Call> calls, int done) {
@@ -88,12 +88,12 @@ public final class Fault {
         this.done = done;
     }
 
-    /** The first bytes of a write are done, then it fails. */
+    /** Returns a fault that fails a write after its first bytes. */
     public static Fault shortWrite(int bytes) {
         return new Fault("SHORT_WRITE(" + bytes + ")", SHORT_WRITE.reason, SHORT_WRITE.calls, bytes);
     }
 
-    /** The same for some of its calls only. */
+    /** Restricts this fault to some of its calls. */
     public Fault on(Call... some) {
         EnumSet<Call> narrowed = EnumSet.copyOf(Arrays.asList(some));
         narrowed.retainAll(calls);
@@ -119,7 +119,7 @@ public final class Fault {
         return reason;
     }
 
-    /** How many bytes of a write of this length are done. */
+    /** Returns how many bytes of a write of this length take effect. */
     int done(int length) {
         return done < 0 ? length / 2 : Math.min(done, length);
     }

@@ -23,7 +23,7 @@ final class FaultPlan {
     private long calls;
     private long fired;
 
-    /** @param n 1 for the next call the fault befalls */
+    /** Schedules a fault for the nth matching call; 1 is the next. */
     void add(long n, Fault fault, boolean forGood) {
         if (n < 1) {
             throw new IllegalArgumentException("calls are counted from 1, not " + n);
@@ -43,7 +43,7 @@ final class FaultPlan {
         return fired;
     }
 
-    /** What befalls this call, or null. */
+    /** Returns the fault for this call, or null. */
     @Nullable
     Fault next(Fault.Call call) {
         calls++;

@@ -24,7 +24,7 @@ class FaultTest {
         return new String(directory.content(name), UTF_8);
     }
 
-    /** A file whose name is durable, and nothing else. */
+    /** Returns an empty file whose name is durable. */
     private WritableFile named(String name) throws IOException {
         WritableFile file = disk.create(name);
         disk.forceNames();
@@ -153,7 +153,7 @@ class FaultTest {
         assertThrows(NoSpaceException.class, () -> write(file, "6789AB", 6));
         assertEquals("0123456789", text(disk, "a"));
         assertEquals(0, disk.usableBytes());
-        write(file, "xxx", 2); // what has room already needs none
+        write(file, "xxx", 2); // overwriting needs no space
         file.extend(100); // sparse
         WritableFile other = named("b");
         assertThrows(NoSpaceException.class, () -> write(other, "b", 0));

@@ -7,7 +7,7 @@ final class FileBytes {
     private static final byte[] NONE = new byte[0];
     private static final int MIN_CAPACITY = 256;
 
-    /** Zeros from {@link #written} on, and beyond its end. */
+    /** The contents are zero from {@link #written} on, including beyond the array's end. */
     private byte[] array = NONE;
 
     private int written;
@@ -20,7 +20,7 @@ final class FileBytes {
         return bytes;
     }
 
-    /** A copy that costs nothing until one of the two is changed. */
+    /** Returns a copy-on-write copy. */
     FileBytes copy() {
         FileBytes copy = new FileBytes();
         copy.array = array;
@@ -35,7 +35,7 @@ final class FileBytes {
         return length;
     }
 
-    /** How many bytes take room on the disk. */
+    /** Returns the number of bytes that occupy disk space. */
     int written() {
         return written;
     }
@@ -61,7 +61,7 @@ final class FileBytes {
         length = Math.min(length, most);
     }
 
-    /** Copies bytes out; what lies beyond the end is zeros. */
+    /** Copies bytes out, reading zeros beyond the end. */
     void read(int position, byte[] target, int at, int count) {
         int stored = Math.max(0, Math.min(count, written - position));
         if (stored > 0) {
@@ -76,7 +76,7 @@ final class FileBytes {
         return all;
     }
 
-    /** Makes the array ours alone and large enough. */
+    /** Ensures that the array is unshared and large enough. */
     private void own(int capacity) {
         if (capacity > array.length) {
             boolean doubles = capacity > MIN_CAPACITY && capacity <= 1 << 29;

@@ -30,7 +30,7 @@ class FileWindowProperties {
         int at = 0;
         for (int i = 0; i < 30; i++) {
             int n = 1 + random.nextInt(random.nextBoolean() ? 100 : 2 * MEBI);
-            // Mostly forwards, as a scan goes, now and then back to where a batch began.
+            // Mostly move forwards like a scan, and occasionally back, as to the start of a batch.
             at = random.nextInt(5) == 0 ? random.nextInt(length + 10) : at;
             assertEquals(at + n <= end, window.load(at, n), "[" + at + ", +" + n + ") of " + end);
             if (at + n <= end) {

@@ -30,7 +30,7 @@ class InterruptTest {
     @TempDir
     Path path;
 
-    /** A call, or a few that belong together, and a look at whether it was done. */
+    /** One or a few related calls, with a check of their effect. */
     private interface Call {
         void run(StoreDirectory directory) throws IOException;
     }
@@ -119,8 +119,8 @@ class InterruptTest {
     }
 
     /**
-     * Interrupts that come at any moment of any call. The next one comes only when the last one was seen, so one that
-     * is swallowed ends the test by its time limit.
+     * Interrupts arrive at any point of any call. Each is sent only after the previous one was seen, so a swallowed
+     * interrupt makes the test time out.
      */
     @Test
     void concurrentInterruptsAreHarmlessAndNotLost() throws Exception {

@@ -33,14 +33,14 @@ final class IoProgram {
         }
     }
 
-    /** Says whether the lock is to be had. */
+    /** Prints whether the lock is available. */
     private static void lock(StoreDirectory directory) throws IOException {
         try (Closeable lock = directory.tryLock("LOCK")) {
             System.out.println(lock == null ? "REFUSED" : "LOCKED");
         }
     }
 
-    /** Holds the lock until its input ends. */
+    /** Holds the lock until standard input ends. */
     private static void hold(StoreDirectory directory) throws IOException {
         try (Closeable lock = directory.tryLock("LOCK")) {
             check(lock != null, "somebody holds the lock");
@@ -50,7 +50,7 @@ final class IoProgram {
         System.out.println("DONE");
     }
 
-    /** Takes memory many times the heap, in pieces, and uses every page of it. */
+    /** Allocates many times the heap size in pieces, and touches every page. */
     private static void memory(StoreDirectory directory, int mebibytes) {
         int piece = 32 << 20;
         Mapping[] all = new Mapping[mebibytes / 32];
@@ -70,10 +70,7 @@ final class IoProgram {
         System.out.println("HEAP " + (Runtime.getRuntime().maxMemory() >> 20) + " DONE");
     }
 
-    /**
-     * On a disk in memory that is too small: memory from elsewhere if there is such a place, else an exception, no
-     * fault.
-     */
+    /** On a tmpfs that is too small, allocation must fall back to another location or throw, never raise SIGBUS. */
     private static void smallDisk(Path path) throws IOException {
         try (MemoryFile here = new MemoryFile(List.of(path))) {
             Mapping little = here.allocate(100_000);
@@ -86,15 +83,15 @@ final class IoProgram {
             } catch (java.io.UncheckedIOException e) {
                 check(e.getCause() instanceof NoSpaceException, "wrong cause: " + e.getCause());
             }
-            Files.write(path.resolve("rest"), new byte[500_000]); // what did not suffice was given back
+            Files.write(path.resolve("rest"), new byte[500_000]); // the failed allocation was released
             check(little.buffer().get(99_999) == 1, "lost");
         }
         System.out.println("DONE");
     }
 
     /**
-     * Writes over bytes, long enough for the code to be compiled, and goes on when somebody has taken them away: they
-     * are there nevertheless.
+     * Overwrites bytes until the code is JIT-compiled, then continues after their space is taken away. The writes must
+     * still arrive.
      */
     private static void lostRoom(StoreDirectory directory, Path path) throws IOException {
         int length = 1 << 20;
@@ -151,7 +148,7 @@ final class IoProgram {
         }
     }
 
-    /** Checks whether the process maps the file, where the system tells. */
+    /** Checks whether the process maps the file, if the OS exposes that. */
     private static void checkMapped(boolean expected, String failure) throws IOException {
         check(!Files.exists(MAPS) || isMapped() == expected, failure);
     }
@@ -170,7 +167,8 @@ final class IoProgram {
     }
 
     /**
-     * Lent memory: on a newer Java freed when it is given back, and a late access throws; on an older one collected.
+     * On newer JDKs, lent memory is freed when returned and a late access throws; on older ones it is garbage
+     * collected.
      */
     private static void lentOutlivesOrThrows(StoreDirectory directory) throws Exception {
         Mapping mapping = map(directory);
@@ -201,7 +199,7 @@ final class IoProgram {
         try {
             mapping.lend(0, 1);
         } catch (IllegalStateException e) {
-            return; // as it should be
+            return; // expected
         }
         throw new IllegalStateException("lent what was released");
     }
@@ -210,12 +208,12 @@ final class IoProgram {
         try {
             late.get(0);
         } catch (IllegalStateException e) {
-            return; // as it should be
+            return; // expected
         }
         throw new IllegalStateException("read what was freed");
     }
 
-    /** An arena that is closed twice would wait for ever among those that could not be closed yet. */
+    /** An arena that is closed twice would stay in the queue of busy arenas forever. */
     private static void checkNothingWaits() throws ReflectiveOperationException {
         Field busy = ArenaMapper.class.getDeclaredField("busy");
         busy.setAccessible(true);

@@ -21,7 +21,7 @@ abstract class MappingContract {
 
     protected StoreDirectory directory;
 
-    /** An empty directory. */
+    /** Returns an empty directory. */
     abstract StoreDirectory newDirectory() throws IOException;
 
     @BeforeEach
@@ -120,7 +120,7 @@ abstract class MappingContract {
         StoreDirectoryContract.create(directory, "b", "wrong".getBytes(UTF_8));
         try (ReadableFile file = directory.open("a")) {
             if (WindowsFiles.IS_WINDOWS) {
-                directory.delete("a"); // an open file cannot be replaced in one step
+                directory.delete("a"); // an open file cannot be replaced atomically
             }
             directory.rename("b", "a");
             assertThrows(NoSuchFileException.class, () -> file.map(5));
@@ -160,7 +160,7 @@ abstract class MappingContract {
         Mapping mapping = mapOf("0123456789");
         ByteBuffer one = mapping.lend(0, 5);
         ByteBuffer two = mapping.lend(5, 5);
-        assertThrows(IndexOutOfBoundsException.class, () -> mapping.lend(6, 5)); // not lent: nothing to give back
+        assertThrows(IndexOutOfBoundsException.class, () -> mapping.lend(6, 5)); // not lent: nothing to return
         mapping.release();
         assertThrows(IllegalStateException.class, mapping::buffer);
         assertThrows(IllegalStateException.class, () -> mapping.lend(0, 1));
@@ -187,7 +187,7 @@ abstract class MappingContract {
     @Test
     void allocatedMemoryIsZeroedPrivateAndWritable() throws IOException {
         int length = 1_000_000;
-        for (int round = 0; round < 3; round++) { // a second round would meet what the first one left
+        for (int round = 0; round < 3; round++) { // later rounds would see leftovers of earlier ones
             Mapping one = directory.allocate(length);
             Mapping two = directory.allocate(length + 1);
             assertEquals(ByteOrder.LITTLE_ENDIAN, one.buffer().order());
@@ -221,7 +221,7 @@ abstract class MappingContract {
 
     @Test
     void allocatedMemorySupportsAtomicAccess() {
-        // Java 22 and later forbid it on heap buffers: so must no implementation use them.
+        // Java 22 and later forbid this on heap buffers, so no implementation may use them.
         Mapping memory = directory.allocate(64);
         var longs = java.lang.invoke.MethodHandles.byteBufferViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
         assertTrue(longs.compareAndSet(memory.buffer(), 8, 0L, 5L));

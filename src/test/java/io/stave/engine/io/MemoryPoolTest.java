@@ -20,7 +20,7 @@ class MemoryPoolTest {
     private final MemoryPool memory = new MemoryPool(sharedBytes);
     private int mapped;
 
-    /** Counts what is not released. */
+    /** Counts unreleased mappings. */
     private final class Counted implements Mapping {
         private final ByteBuffer bytes;
 

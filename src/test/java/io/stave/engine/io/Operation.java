@@ -8,31 +8,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Operation {
 
-    /** What was done. */
+    /** The type of the operation. */
     public enum Kind {
-        /** A name was given to a new, empty file. */
+        /** An empty file was created. */
         CREATE,
         /** Bytes were written. */
         WRITE,
-        /** A file was made longer. */
+        /** A file was extended. */
         EXTEND,
-        /** A file was made shorter. */
+        /** A file was truncated. */
         TRUNCATE,
-        /** A file was forced. */
+        /** A file was fsynced. */
         FORCE,
-        /** A file got another name, perhaps that of another file. */
+        /** A file was renamed, possibly over another. */
         RENAME,
-        /** A name was taken away. */
+        /** A file was unlinked. */
         DELETE,
-        /** The directory was forced. */
+        /** The directory was fsynced. */
         FORCE_NAMES;
 
-        /** True for what {@link #FORCE_NAMES} makes durable. */
+        /** Whether {@link #FORCE_NAMES} makes this durable. */
         public boolean ofNames() {
             return this == CREATE || this == RENAME || this == DELETE;
         }
 
-        /** True for what {@link #FORCE} makes durable. */
+        /** Whether {@link #FORCE} makes this durable. */
         public boolean ofBytes() {
             return this == WRITE || this == EXTEND || this == TRUNCATE;
         }
@@ -81,57 +81,57 @@ public final class Operation {
         return new Operation(index, Kind.WRITE, file, name, "", position, bytes.length, false, bytes);
     }
 
-    /** @param lost the force failed: what it should have made durable never will be */
+    /** Creates an fsync. If {@code lost}, it failed, and the data it covered will never be durable. */
     static Operation force(int index, Kind kind, int file, String name, boolean lost) {
         return new Operation(index, kind, file, name, "", 0, 0, lost, null);
     }
 
-    /** Its place in the log, from 0. */
+    /** The zero-based index in the log. */
     public int index() {
         return index;
     }
 
-    /** What was done. */
+    /** The type of the operation. */
     public Kind kind() {
         return kind;
     }
 
-    /** The number of the file, which it keeps when it is renamed. */
+    /** The file's number, which survives renames. */
     public int file() {
         return file;
     }
 
-    /** The name of the file when it was opened, or the first name of a rename. */
+    /** The name under which the file was opened, or the source of a rename. */
     public String name() {
         return name;
     }
 
-    /** The second name of a rename. */
+    /** The target of a rename. */
     public String target() {
         return target;
     }
 
-    /** Where a write began, in bytes. */
+    /** The byte offset of a write. */
     public int position() {
         return position;
     }
 
-    /** How many bytes a write wrote; the length that an extension or a truncation asked for. */
+    /** The length of a write, or the file length requested by an extension or truncation. */
     public int length() {
         return length;
     }
 
-    /** True for a force that failed. */
+    /** Whether this is a failed fsync. */
     public boolean lost() {
         return lost;
     }
 
-    /** What a write wrote, copied. */
+    /** Returns a copy of a write's bytes. */
     public byte[] written() {
         return bytes().clone();
     }
 
-    /** What a write wrote. */
+    /** Returns a write's bytes without copying. */
     byte[] bytes() {
         byte[] written = bytes;
         if (written == null) {
@@ -140,7 +140,7 @@ public final class Operation {
         return written;
     }
 
-    /** Durable now, so nobody asks for the bytes again. */
+    /** Drops the bytes, which are not needed once they are durable. */
     void forgetBytes() {
         bytes = null;
     }

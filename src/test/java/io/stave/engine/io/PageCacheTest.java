@@ -23,7 +23,7 @@ class PageCacheTest {
     @TempDir
     Path temporary;
 
-    /** The lengths of the calls that write so many bytes from this offset on. */
+    /** Writes {@code length} bytes at an offset and returns the lengths of the resulting write calls. */
     private List<Integer> calls(int length, int offset) throws IOException {
         byte[] bytes = new byte[length];
         new Random(length).nextBytes(bytes);

@@ -20,8 +20,8 @@ public final class PageExample {
     private PageExample() {}
 
     /**
-     * Fails unless the block of {@code page} behind the comment {@code <!-- example: NAME -->} is {@code bytes} as
-     * {@code xxd} shows them.
+     * Asserts that the block after {@code <!-- example: NAME -->} in {@code page} is the {@code xxd} dump of
+     * {@code bytes}.
      */
     public static void assertShown(Path page, String name, byte[] bytes) throws IOException {
         assertEquals(dump(bytes), block(page, name), () -> page + " should show\n" + dump(bytes));
@@ -32,7 +32,7 @@ public final class PageExample {
         assertTrue(Files.readString(page).contains(text), () -> page + " should say: " + text);
     }
 
-    /** Returns the bytes that the block of {@code page} behind {@code <!-- example: NAME -->} shows. */
+    /** Returns the bytes of the dump after {@code <!-- example: NAME -->} in {@code page}. */
     public static byte[] bytes(Path page, String name) throws IOException {
         StringBuilder hex = new StringBuilder();
         block(page, name).lines().forEach(line -> hex.append(line, HEX_FROM, HEX_TO));

@@ -91,7 +91,7 @@ class PinnedDirectoryTest {
         assertFalse(Files.exists(moved.resolve("a")));
     }
 
-    /** Another file system than the default one has no descriptors, as other systems than Linux have none. */
+    /** A non-default file system has no descriptors, which simulates an OS other than Linux. */
     @Test
     void movedDirectoryRejectsWritesWithoutProcFd() throws IOException {
         try (StoreDirectory directory = RealDirectory.open(new WatchedFileSystem().watched(path))) {

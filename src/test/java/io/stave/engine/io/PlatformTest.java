@@ -19,7 +19,7 @@ class PlatformTest {
     @TempDir
     Path path;
 
-    /** "this": the Java that runs the tests; "newest": one with arenas, if there is one. */
+    /** "this" is the JDK that runs the tests; "newest" is one with arenas, if installed. */
     private static Path java(String which) throws IOException {
         if (which.equals("this")) {
             return ChildJvm.thisJava();
@@ -47,7 +47,7 @@ class PlatformTest {
         assertTrue(outcome.out().endsWith(" DONE\n"), outcome.out());
     }
 
-    /** A store into a mapping does not say that it failed. */
+    /** A write to a mapping does not report failure. */
     @ParameterizedTest
     @ValueSource(strings = {"this", "newest"})
     void mappedWriteFallsBackToWriteIfSpaceIsLost(String which) throws Exception {
@@ -57,7 +57,7 @@ class PlatformTest {
         assertEquals("DONE\n", outcome.out());
     }
 
-    /** A hole on a full tmpfs is a SIGBUS: so memory is never made of one. */
+    /** Touching a hole on a full tmpfs raises SIGBUS, so memory files are never sparse. */
     @Test
     void fullTmpfsCausesExceptionInsteadOfSigbus() throws Exception {
         String mount = "mount -t tmpfs -o size=1m tmpfs " + path + " 2>/dev/null || exit 77; ";

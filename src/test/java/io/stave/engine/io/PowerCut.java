@@ -30,17 +30,17 @@ public final class PowerCut extends WatchedFileSystem {
     private final Set<Path> unforced = new ConcurrentSkipListSet<>();
     private final Set<Path> lost = new ConcurrentSkipListSet<>();
 
-    /** The same place, watched. */
+    /** Returns the watched equivalent of a path. */
     public Path at(Path real) {
         return watched(real);
     }
 
-    /** The files and directories that were not forced when they got the names that others look for. */
+    /** Returns the files and directories that were unsynced when they got their final names. */
     public Set<Path> lost() {
         return new TreeSet<>(lost);
     }
 
-    /** The files and directories that have changed since they were forced, or never were. */
+    /** Returns the files and directories with unsynced changes. */
     public Set<Path> unforced() {
         return new TreeSet<>(unforced);
     }
@@ -55,7 +55,7 @@ public final class PowerCut extends WatchedFileSystem {
 
     private Path open(Path path, Set<? extends OpenOption> options) {
         Path real = WatchedPath.real(path);
-        if (options.size() > 1 && !Files.exists(real)) { // that is, not to be read alone
+        if (options.size() > 1 && !Files.exists(real)) { // that is, not read-only
             changeNames(real);
             change(real);
         }
@@ -140,7 +140,7 @@ public final class PowerCut extends WatchedFileSystem {
         changeNames(WatchedPath.real(target));
     }
 
-    /** A real channel whose changes and forces are noted. */
+    /** A real channel that records its modifications and fsyncs. */
     private final class Channel extends FileChannel {
         private final Path path;
         private final FileChannel channel;

@@ -98,7 +98,7 @@ class ProcessLockTest {
         assertEquals("LOCKED", tryInAnotherProcess());
     }
 
-    /** Closing any descriptor of the file drops the lock: so there is one and no other. */
+    /** Closing any descriptor of the file drops the lock, so there must be only one. */
     @Test
     void repeatedAttemptsOpenTheLockFileOnce() throws IOException {
         assumeTrue(Files.isDirectory(DESCRIPTORS), "there is no " + DESCRIPTORS);
@@ -108,7 +108,7 @@ class ProcessLockTest {
             stale.close();
             try (Closeable lock = directory.tryLock("LOCK")) {
                 assertNotNull(lock);
-                stale.close(); // twice: not its lock any more
+                stale.close(); // second close: it no longer owns the lock
                 assertNull(directory.tryLock("LOCK"));
                 assertEquals(1, descriptors());
             }
@@ -116,7 +116,7 @@ class ProcessLockTest {
         }
     }
 
-    /** As a backup does that copies the directory from within the process. */
+    /** An in-process backup that copies the directory does this. */
     @Test
     void lockDroppedByOtherCodeIsReacquired() throws Exception {
         try (StoreDirectory directory = RealDirectory.open(path);
@@ -129,7 +129,7 @@ class ProcessLockTest {
         }
     }
 
-    /** Whoever tries the lock has a part of it for an instant, and is not to be taken for its new owner. */
+    /** A contender briefly holds part of the lock, and must not be mistaken for its new owner. */
     @Test
     void interruptedThreadKeepsTheLockUnderContention() throws Exception {
         AtomicBoolean tried = new AtomicBoolean();
@@ -154,7 +154,7 @@ class ProcessLockTest {
         }
     }
 
-    /** Takes it in the moment in which the keeper takes it again. */
+    /** Locks the first byte in the window in which the keeper reacquires the lock. */
     private static FileLock firstByte(FileChannel channel) throws IOException {
         while (true) {
             try {
@@ -211,7 +211,7 @@ class ProcessLockTest {
         return count;
     }
 
-    /** Another copy of the library, as another web application in the same JVM would have it. */
+    /** Loads another copy of the library, as a second web application in the same JVM would. */
     @Test
     void attemptsFromAnotherClassLoaderKeepTheLock() throws Exception {
         URL[] classes = {Path.of(ClassPaths.of(RealDirectory.class)).toUri().toURL()};

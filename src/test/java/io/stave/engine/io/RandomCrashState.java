@@ -69,7 +69,8 @@ final class RandomCrashState implements CrashState {
     }
 
     /**
-     * A number from 0 up to a bound, which is at least 1; the finalizer of SplitMix64 over the seed and the question.
+     * Returns a number in [0, bound), for a bound of at least 1, by hashing the seed and the arguments with the
+     * SplitMix64 finalizer.
      */
     private int below(int bound, int question, int about) {
         long hash = seed + 0x9E3779B97F4A7C15L * (question * 0x1_0000_0001L + about + 1);

@@ -61,7 +61,7 @@ class ReadOnlyDirectoryTest {
 
     @Test
     void memoryIsAllocatedOutsideTheDirectory() throws IOException {
-        Files.createFile(path.resolve("memory-1-1.tmp")); // a writer's leftover is a writer's business
+        Files.createFile(path.resolve("memory-1-1.tmp")); // only a writer may delete its leftovers
         Object before = Files.getLastModifiedTime(path);
         try (StoreDirectory directory = ReadOnlyDirectory.open(path)) {
             Mapping memory = directory.allocate(1 << 20);
@@ -73,7 +73,7 @@ class ReadOnlyDirectoryTest {
         assertTrue(Files.exists(path.resolve("memory-1-1.tmp")));
     }
 
-    /** Such a name may be anybody's in a directory for temporary files. */
+    /** In a shared temporary directory, such a file may belong to another process. */
     @Test
     void leftoverMemoryFilesAreNotDeleted() throws IOException {
         Path leftover = Files.createFile(path.resolve("memory-1-1.tmp"));

@@ -72,7 +72,7 @@ class RealDirectoryTest {
 
     @Test
     void failedFsyncThrowsTypedException() throws IOException {
-        // A terminal or a null device cannot be forced: EINVAL stands for any failure.
+        // A terminal or null device cannot be fsynced; its EINVAL stands in for any failure.
         Path device = Path.of("/dev/null");
         assumeTrue(Files.exists(device), "there is no " + device);
         try (PositionalChannel channel = PositionalChannel.open(device, StandardOpenOption.WRITE)) {
@@ -81,7 +81,7 @@ class RealDirectoryTest {
         }
     }
 
-    /** The JDK copies heap bytes into direct memory that it keeps for each thread, and direct memory is capped. */
+    /** The JDK copies heap buffers into cached per-thread direct memory, which is limited. */
     @Test
     void largeHeapBuffersUseLittleDirectMemory() throws Exception {
         byte[] large = new byte[16 << 20];
@@ -95,7 +95,7 @@ class RealDirectoryTest {
             try (StoreDirectory directory = RealDirectory.open(path)) {
                 StoreDirectoryContract.create(directory, "a", large);
                 StoreDirectoryContract.content(directory, "a");
-                during[0] = direct.getMemoryUsed(); // the thread lives: so does what the JDK keeps for it
+                during[0] = direct.getMemoryUsed(); // the JDK keeps the thread's buffers while it is alive
             } catch (IOException e) {
                 during[0] = Long.MAX_VALUE;
             }
@@ -116,7 +116,7 @@ class RealDirectoryTest {
         }
     }
 
-    /** Else a disk that fails later takes the keydir with it: a page that is still the file's cannot be read then. */
+    /** Otherwise a later disk failure would take down the keydir, since file-backed pages become unreadable. */
     @Test
     void allocatedPagesArePrivateFromTheStart() throws IOException {
         Path smaps = Path.of("/proc/self/smaps");

@@ -51,7 +51,7 @@ class RealForceTest {
             assertEquals(100, Files.size(real.resolve("a")));
             file.overwrite(ByteBuffer.allocate(10), 0);
             file.force();
-            assertEquals(List.of("fdatasync a"), files.events()); // what was stored needs it as well
+            assertEquals(List.of("fdatasync a"), files.events()); // mapped writes need the fsync too
         }
     }
 
@@ -81,7 +81,7 @@ class RealForceTest {
         assertEquals(List.of("create a", "fsync store", "create b", "fsync a"), files.events());
     }
 
-    /** Whoever made it may have died before forcing its name. */
+    /** The process that created it may have died before syncing its name. */
     @Test
     void parentOfExistingDirectoryIsSynced() throws IOException {
         assumeNamesCanBeForced();
@@ -89,7 +89,7 @@ class RealForceTest {
         assertEquals(List.of("fsync " + temporary.getFileName()), files.events());
     }
 
-    /** It may be read-only, and refuse: the name of the volume is not in there. */
+    /** The parent may be read-only and reject the fsync, and the volume's root is not stored in it. */
     @Test
     void parentOfMountPointIsNotSynced() throws IOException {
         Path volume = Path.of("/dev/shm");

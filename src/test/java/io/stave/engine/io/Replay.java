@@ -20,47 +20,46 @@ public final class Replay {
     private final SimulatedDisk disk;
     private final long capacity;
 
-    /** On a disk that is so large throughout. */
+    /** Uses a disk of constant capacity. */
     Replay(Map<String, FileBytes> start, List<Operation> history, long capacity) {
         this.capacity = capacity;
         this.history = history;
         this.disk = new SimulatedDisk(start);
-        disk.keepHistory(); // the operations belong to the directory: their bytes must stay
+        disk.keepHistory(); // the operations belong to the directory, so their bytes must be kept
     }
 
-    /** How many operations were done: the index of the next one. */
+    /** Returns the index of the next operation. */
     public int point() {
         return disk.log().size();
     }
 
-    /** Is there an operation to come? */
     public boolean hasNext() {
         return point() < history.size();
     }
 
-    /** The operation to come. */
+    /** Returns the next operation without applying it. */
     public Operation next() {
         return history.get(point());
     }
 
-    /** Does the next operation. */
+    /** Applies the next operation. */
     public void step() {
         disk.apply(next());
     }
 
-    /** Does operations until so many are done. */
+    /** Applies operations up to the given point. */
     public void to(int point) {
         while (point() < point) {
             step();
         }
     }
 
-    /** What a crash decides about here, in order. */
+    /** Returns the operations that a crash at this point may lose, in order. */
     public List<Operation> unsynced() {
         return List.copyOf(disk.unsynced());
     }
 
-    /** What a crash here leaves. */
+    /** Returns the directory after a crash at this point. */
     public SimulatedDirectory afterCrash(CrashState state) {
         SimulatedDirectory after = new SimulatedDirectory(disk.after(state));
         after.capacity(capacity);

@@ -27,7 +27,7 @@ class ReplayTest {
         return all;
     }
 
-    /** One change; files stay open across renames and deletes, forces fail now and then. */
+    /** Makes one random change. Files stay open across renames and deletes, and fsyncs occasionally fail. */
     private void change(SplittableRandom random, List<WritableFile> open) throws IOException {
         String name = "f" + random.nextInt(4);
         WritableFile file = open.isEmpty() ? null : open.get(random.nextInt(open.size()));
@@ -53,7 +53,7 @@ class ReplayTest {
                 }
             }
         } catch (IOException e) {
-            // A name that is taken or missing, or a planned failure: what was done is in the log.
+            // A name exists or is missing, or a fault was injected. The log has whatever took effect.
             disk.heal();
         }
     }

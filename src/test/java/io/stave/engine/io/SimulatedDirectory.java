@@ -50,7 +50,7 @@ public final class SimulatedDirectory implements StoreDirectory {
     private boolean windows;
     private long refusals;
 
-    /** An empty directory. */
+    /** Creates an empty directory. */
     public SimulatedDirectory() {
         this(Map.of());
     }
@@ -61,33 +61,33 @@ public final class SimulatedDirectory implements StoreDirectory {
         files.forEach((name, bytes) -> start.put(name, bytes.copy()));
     }
 
-    // ---- the simulation
-    // --------------------------------------------------------------------------------------------------
+    // ---- simulation control
 
-    /** Everything that changed something, in order; an operation's index is its place here. */
+    /** Returns all modifying operations, ordered by index. */
     public synchronized List<Operation> log() {
         return List.copyOf(disk.log());
     }
 
-    /** How long the log is: the index of the next operation. */
+    /** Returns the length of the log, which is the index of the next operation. */
     public synchronized int operations() {
         return disk.log().size();
     }
 
-    /** The operations that a crash decides about now, in order. */
+    /** Returns the operations that a crash may lose now, in order. */
     public synchronized List<Operation> unsynced() {
         return List.copyOf(disk.unsynced());
     }
 
     /**
-     * Crashes: what survives is in the new directory. Here every change fails from now on; reading and mappings work.
+     * Crashes and returns a new directory with what survives. This one rejects all further changes, but reads and
+     * mappings still work.
      */
     public synchronized SimulatedDirectory crash(CrashState state) {
         gate.die();
         return afterCrash(state);
     }
 
-    /** What a crash at this moment would leave, without one. */
+    /** Returns what a crash would leave now, without crashing. */
     public synchronized SimulatedDirectory afterCrash(CrashState state) {
         SimulatedDirectory after = new SimulatedDirectory(disk.after(state));
         after.capacity = capacity;
@@ -95,17 +95,17 @@ public final class SimulatedDirectory implements StoreDirectory {
         return after;
     }
 
-    /** Crashes before the operation of this index is done; its caller and all later ones get an exception. */
+    /** Crashes before the operation with this index; it and all later ones throw. */
     public synchronized void dieAt(int index) {
         gate.dieAt(index);
     }
 
-    /** True once it crashed. */
+    /** Whether the directory has crashed. */
     public synchronized boolean isDead() {
         return gate.isDead();
     }
 
-    /** Keeps the history for {@link #replay()}; to be asked for before the first operation. */
+    /** Keeps the history for {@link #replay()}. Must be called before the first operation. */
     public synchronized SimulatedDirectory keepHistory() {
         if (!disk.log().isEmpty()) {
             throw new IllegalStateException(
@@ -115,7 +115,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         return this;
     }
 
-    /** A walk through the history up to now, from the beginning. */
+    /** Returns a replay of the history so far, positioned at its start. */
     public synchronized Replay replay() {
         if (!disk.keepsHistory()) {
             throw new IllegalStateException("keepHistory() was not called");
@@ -123,47 +123,47 @@ public final class SimulatedDirectory implements StoreDirectory {
         return new Replay(start, log(), capacity);
     }
 
-    /** Lets one call fail: the nth from now, from 1, of those the fault befalls. */
+    /** Fails the nth next call that the fault applies to, counting from 1. */
     public synchronized void failAt(long n, Fault fault) {
         gate.faults().add(n, fault, false);
     }
 
-    /** Lets calls fail for good: from the nth from now on, all that the fault befalls. */
+    /** Fails the nth next call that the fault applies to, and all later ones. */
     public synchronized void failFrom(long n, Fault fault) {
         gate.faults().add(n, fault, true);
     }
 
-    /** No call fails any more. */
+    /** Clears all faults. */
     public synchronized void heal() {
         gate.faults().clear();
     }
 
-    /** How many calls failed by a fault so far. */
+    /** Returns the number of injected failures so far. */
     public synchronized long failures() {
         return gate.faults().fired();
     }
 
-    /** How many calls that could fail were made so far. */
+    /** Returns the number of fallible calls so far. */
     public synchronized long calls() {
         return gate.faults().calls();
     }
 
-    /** Makes the disk so large, in bytes. */
+    /** Sets the disk's capacity in bytes. */
     public synchronized void capacity(long bytes) {
         capacity = bytes;
     }
 
-    /** The bytes that the disk has left. */
+    /** Returns the free space in bytes. */
     public synchronized long free() {
         return Math.max(0, capacity - disk.written());
     }
 
-    /** Somebody else takes all that the disk has left. */
+    /** Simulates another process filling the disk. */
     public synchronized void takeWhatIsFree() {
         capacity = disk.written();
     }
 
-    /** Shares no file with another directory from now on, as if it lay on another file system. */
+    /** Rejects hard links from now on, as if on another file system. */
     public synchronized void refuseLinks() {
         links = false;
     }
@@ -182,12 +182,12 @@ public final class SimulatedDirectory implements StoreDirectory {
         return refusals;
     }
 
-    /** What programs see now: the content of a file. */
+    /** Returns a file's currently visible content. */
     public synchronized byte[] content(String name) throws IOException {
         return node(name).seen.toArray();
     }
 
-    /** Puts content into a file, or a new one, durable at once and in no log. */
+    /** Replaces or creates a file, durably and without logging an operation. */
     public synchronized void damage(String name, byte[] content) {
         if (disk.keepsHistory()) {
             throw new IllegalStateException("damage is not part of a history");
@@ -204,13 +204,12 @@ public final class SimulatedDirectory implements StoreDirectory {
         return all;
     }
 
-    /** The most bytes outside the heap that were held at a time. */
+    /** Returns the peak off-heap memory in bytes. */
     public synchronized long mostMemory() {
         return mostMemory;
     }
 
-    // ---- the contract
-    // ----------------------------------------------------------------------------------------------------
+    // ---- StoreDirectory
 
     @Override
     public Path path() {
@@ -250,10 +249,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         return began(new SimulatedWritableFile(this, node(name), name));
     }
 
-    /**
-     * Here the file is another one with the same bytes, which are durable: for files that nobody changes any more that
-     * is the same.
-     */
+    /** Simulates a link with a durable copy, which is equivalent for immutable files. */
     @Override
     public boolean link(StoreDirectory source, String name) throws IOException {
         if (!(source instanceof SimulatedDirectory)) {
@@ -382,10 +378,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         return free();
     }
 
-    /**
-     * So many of the free bytes count as kept for root, which the store runs as: it can write them, and they are not
-     * usable.
-     */
+    /** Reserves free bytes for root, which the store runs as: they are writable but not reported as usable. */
     public synchronized void keepForRoot(long bytes) {
         keptForRoot = bytes;
     }
@@ -419,10 +412,9 @@ public final class SimulatedDirectory implements StoreDirectory {
         gate.close();
     }
 
-    // ---- for its files; all of it to be called with the directory locked
-    // -------------------------------------------------
+    // ---- called by open files, with the directory locked
 
-    /** Writes, as far as the disk and the faults allow. */
+    /** Writes as much as the capacity and the faults allow. */
     void write(SimulatedDisk.Node node, String name, int position, byte[] bytes) throws IOException {
         gate.ensureAlive(nextIndex(), name);
         Fault fault = gate.faults().next(Fault.Call.WRITE);
@@ -452,7 +444,10 @@ public final class SimulatedDirectory implements StoreDirectory {
         force(Fault.Call.FORCE, Operation.Kind.FORCE, node.number, name);
     }
 
-    /** A force that fails loses what it was for, unless it fails late: and it is always the same exception. */
+    /**
+     * A failed fsync loses the data it covered, unless the fault is a late one. The exception is the same in both
+     * cases.
+     */
     private void force(Fault.Call call, Operation.Kind kind, int file, String name) throws IOException {
         try {
             gate.ensureAlive(nextIndex(), name);
@@ -480,7 +475,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         return began(new SimulatedMapping(this, node, name, (int) position, (int) length));
     }
 
-    /** A read of a file that is open. */
+    /** Applies faults to a read of an open file. */
     void checkRead(Fault.Call call, String name) throws IOException {
         CallGate.fail(gate.faults().next(call), name);
     }

@@ -21,17 +21,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedDisk {
 
-    /** A file: it has bytes and a number, and any number of names. */
+    /** A file, like an inode: contents, a number, and any number of names. */
     static final class Node {
         final int number;
         final List<SimulatedMapping> mappings = new ArrayList<>(1);
         FileBytes seen;
         FileBytes durable;
 
-        /** How many have it open. */
+        /** The number of open handles. */
         int handles;
 
-        /** Set once it has no name and no crash can give it one: only those who have it open still see it. */
+        /** Set once the file has no name and no crash can restore one. Only open handles still see it. */
         boolean gone;
 
         Node(int number, FileBytes seen, FileBytes durable) {
@@ -49,7 +49,7 @@ final class SimulatedDisk {
     private boolean keepsHistory;
     private int nextNode;
 
-    /** A disk on which everything is durable. */
+    /** Creates a disk on which everything is durable. */
     SimulatedDisk(Map<String, FileBytes> files) {
         new TreeMap<>(files).forEach((name, bytes) -> {
             Node node = newNode(nextNode, bytes.copy(), bytes.copy());
@@ -62,12 +62,12 @@ final class SimulatedDisk {
         return log;
     }
 
-    /** What a crash decides about, in order. */
+    /** Returns the operations that a crash may lose, in order. */
     Collection<Operation> unsynced() {
         return unsynced.values();
     }
 
-    /** Keep the bytes of all writes from now on, also of forced ones. */
+    /** Keeps the bytes of all subsequent writes, even after they are synced. */
     void keepHistory() {
         keepsHistory = true;
     }
@@ -90,7 +90,7 @@ final class SimulatedDisk {
         return names.keySet();
     }
 
-    /** How many bytes take room: those that were written to files that have a name. */
+    /** Returns the used space: the bytes written to files that have a name. */
     long written() {
         long sum = 0;
         for (Node node : names.values()) {
@@ -99,7 +99,7 @@ final class SimulatedDisk {
         return sum;
     }
 
-    /** Does an operation and logs it. */
+    /** Applies and logs an operation. */
     void apply(Operation operation) {
         if (operation.index() != log.size()) {
             throw new IllegalStateException("not the next operation: " + operation);
@@ -114,7 +114,7 @@ final class SimulatedDisk {
                 unsynced.put(operation.index(), operation);
             }
             case WRITE, EXTEND, TRUNCATE -> {
-                Node node = nodes.get(operation.file()); // in a replay nobody has a file open that is gone
+                Node node = nodes.get(operation.file()); // a replay has no open handles to files that are gone
                 if (node != null) {
                     changeBytes(operation, node);
                 }
@@ -195,7 +195,7 @@ final class SimulatedDisk {
         dropNameless();
     }
 
-    /** Files that no crash can bring back need no decisions any more. */
+    /** Discards the unsynced operations of files that no crash can bring back. */
     private void dropNameless() {
         Set<Node> named = new HashSet<>(names.values());
         named.addAll(durableNames.values());
@@ -218,7 +218,7 @@ final class SimulatedDisk {
         }
     }
 
-    /** What a crash leaves. Changes nothing here. */
+    /** Returns the files that a crash would leave, without modifying this disk. */
     Map<String, FileBytes> after(CrashState state) {
         Map<String, Node> left = new TreeMap<>(durableNames);
         Map<Node, FileBytes> changed = new HashMap<>();
@@ -237,14 +237,14 @@ final class SimulatedDisk {
         return files;
     }
 
-    /** What programs see now. */
+    /** Returns the currently visible files. */
     Map<String, FileBytes> seen() {
         Map<String, FileBytes> files = new TreeMap<>();
         names.forEach((name, node) -> files.put(name, node.seen));
         return Collections.unmodifiableMap(files);
     }
 
-    /** Puts bytes on the disk behind everybody's back, durable at once. */
+    /** Replaces a file's bytes durably, bypassing the log. */
     void damage(String name, byte[] content) {
         Node node = names.get(name);
         if (node == null) {

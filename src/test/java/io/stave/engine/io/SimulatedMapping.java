@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedMapping implements Mapping {
 
-    /** What released memory is filled with. */
+    /** The fill byte for released memory. */
     static final byte POISON = (byte) 0xDB;
 
     private final SimulatedDirectory directory;
@@ -22,7 +22,7 @@ final class SimulatedMapping implements Mapping {
     private volatile @Nullable ByteBuffer buffer;
     private int lent; // guarded by the directory
 
-    /** To be made with the directory locked. */
+    /** Requires the directory's lock. */
     SimulatedMapping(SimulatedDirectory directory, SimulatedDisk.Node node, String name, int start, int length) {
         this.directory = directory;
         this.node = node;
@@ -34,7 +34,7 @@ final class SimulatedMapping implements Mapping {
         this.buffer = ByteBuffer.wrap(bytes).asReadOnlyBuffer().order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /** The file was written; the directory is locked. */
+    /** Called after a write to the file, with the directory locked. */
     void written(int position, byte[] source) {
         int from = Math.max(0, start - position);
         int count = Math.min(position + source.length - start, bytes.length) - Math.max(0, position - start);

@@ -100,7 +100,7 @@ final class SimulatedMemory implements Mapping {
         return buffer().slice(offset, length).asReadOnlyBuffer();
     }
 
-    /** Nobody is lent the keydir's memory for longer than a test looks at it. */
+    /** Keydir memory is only lent briefly, for a test to inspect. */
     @Override
     public void endLoan() {}
 

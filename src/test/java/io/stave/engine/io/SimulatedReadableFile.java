@@ -10,7 +10,7 @@ final class SimulatedReadableFile implements ReadableFile {
     private final String name;
     private boolean closed;
 
-    /** To be made with the directory locked. */
+    /** Requires the directory's lock. */
     SimulatedReadableFile(SimulatedDirectory directory, SimulatedDisk.Node node, String name) {
         this.directory = directory;
         this.node = node;

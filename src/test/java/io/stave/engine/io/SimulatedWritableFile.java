@@ -10,7 +10,7 @@ final class SimulatedWritableFile implements WritableFile {
     private final String name;
     private boolean closed;
 
-    /** To be made with the directory locked. */
+    /** Requires the directory's lock. */
     SimulatedWritableFile(SimulatedDirectory directory, SimulatedDisk.Node node, String name) {
         this.directory = directory;
         this.node = node;

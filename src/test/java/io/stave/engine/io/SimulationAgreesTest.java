@@ -19,7 +19,7 @@ class SimulationAgreesTest {
     @TempDir
     Path path;
 
-    /** A directory and what is open in it. */
+    /** A directory and its open files and mappings. */
     private static final class Side {
         final StoreDirectory directory;
         final List<WritableFile> writers = new ArrayList<>();
@@ -30,7 +30,7 @@ class SimulationAgreesTest {
             this.directory = directory;
         }
 
-        /** One call and what came of it, as text. */
+        /** Makes one random call and returns it with its result as text. */
         String call(SplittableRandom random) {
             String name = "f" + random.nextInt(5);
             int number = random.nextInt(20_000);

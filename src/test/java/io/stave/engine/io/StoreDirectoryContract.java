@@ -26,7 +26,7 @@ abstract class StoreDirectoryContract {
 
     protected StoreDirectory directory;
 
-    /** An empty directory. */
+    /** Returns an empty directory. */
     abstract StoreDirectory newDirectory() throws IOException;
 
     @BeforeEach
@@ -153,7 +153,7 @@ abstract class StoreDirectoryContract {
 
     @Test
     void dataRoundTripsWithEveryKindOfBuffer() throws IOException {
-        byte[] bytes = random(300_001); // more than one step of a heap buffer
+        byte[] bytes = random(300_001); // a heap buffer this large is transferred in several steps
         ByteBuffer direct = ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
         List<ByteBuffer> sources =
                 List.of(ByteBuffer.wrap(bytes), direct, ByteBuffer.wrap(bytes).asReadOnlyBuffer());
@@ -181,7 +181,7 @@ abstract class StoreDirectoryContract {
             file.write(source, 2);
             assertEquals(7, source.limit());
             assertFalse(source.hasRemaining());
-            file.write(source, 100); // nothing remains: nothing is written
+            file.write(source, 100); // no bytes remaining, so nothing is written
         }
         assertEquals("\0\0" + "3456", new String(content(directory, "a"), UTF_8));
     }
@@ -195,7 +195,7 @@ abstract class StoreDirectoryContract {
         assertEquals("aabbaa", new String(content(directory, "a"), UTF_8));
     }
 
-    /** Over both ends of the parts that a real file is mapped in, and up to its last byte. */
+    /** Writes across the boundaries of the regions in which a real file is mapped, and up to its last byte. */
     @Test
     void overwriteIsVisibleImmediately() throws IOException {
         byte[] expected = new byte[(4 << 20) + 300];
@@ -301,7 +301,7 @@ abstract class StoreDirectoryContract {
         }
     }
 
-    // ---- the end of it
+    // ---- closing
 
     @Test
     void closedFilesRejectCallsAndNameThemselves() throws IOException {
@@ -364,7 +364,7 @@ abstract class StoreDirectoryContract {
         first.close();
         Closeable second = directory.tryLock("LOCK");
         assertNotNull(second);
-        first.close(); // twice: must not take the lock from the second holder
+        first.close(); // second close: must not release the new holder's lock
         assertNull(directory.tryLock("LOCK"));
         second.close();
         other.close();

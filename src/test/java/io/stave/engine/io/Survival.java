@@ -6,7 +6,7 @@ import java.util.function.IntPredicate;
 /** How much of one operation survives a crash. */
 public final class Survival {
 
-    /** The unit a disk writes as a whole. */
+    /** The unit that a disk writes atomically. */
     public static final int SECTOR = 512;
 
     private enum Kind {
@@ -31,65 +31,65 @@ public final class Survival {
         this.sectors = sectors;
     }
 
-    /** It never happened. */
+    /** The operation is lost. */
     public static Survival dropped() {
         return DROPPED;
     }
 
-    /** It happened. */
+    /** The operation survives entirely. */
     public static Survival whole() {
         return WHOLE;
     }
 
-    /** Of a write, its first bytes only: the file is no longer than that because of it. Other operations: dropped. */
+    /** Only the first bytes of a write survive, and it extends the file no further. Other operations are lost. */
     public static Survival first(int bytes) {
         return new Survival(Kind.FIRST, bytes, s -> true);
     }
 
     /**
-     * Of a write, the file is as long as it made it, but of its bytes only those in some sectors are there; the others
-     * are what they were before, zeros where the file was shorter. Other operations: whole.
+     * A write's effect on the file length survives, but its bytes only in some sectors. The rest keep their old
+     * content, or zeros where the file was shorter. Other operations survive entirely.
      *
-     * @param sectors asked with numbers of sectors of the file
+     * @param sectors selects by sector number within the file
      */
     public static Survival sectors(IntPredicate sectors) {
         return new Survival(Kind.SECTORS, 0, sectors);
     }
 
     /**
-     * Like {@link #sectors}, but the file is no longer because of this write: what lies beyond its end is cut off.
+     * Like {@link #sectors}, but the write does not extend the file: bytes beyond its end are lost.
      *
-     * @param sectors asked with numbers of sectors of the file
+     * @param sectors selects by sector number within the file
      */
     public static Survival sectorsWithin(IntPredicate sectors) {
         return new Survival(Kind.SECTORS_WITHIN, 0, sectors);
     }
 
-    /** Of a write, the length without the bytes. Other operations: whole. */
+    /** Only a write's effect on the file length survives. Other operations survive entirely. */
     public static Survival lengthOnly() {
         return sectors(s -> false);
     }
 
-    /** Of a write, the length, with random bytes in place of its own. Other operations: whole. */
+    /** A write survives with its bytes replaced by random ones. Other operations survive entirely. */
     public static Survival garbage(long seed) {
         return garbage(seed, sector -> true);
     }
 
     /**
-     * Of a write, all, but for random bytes in some sectors in place of its own. Other operations: whole.
+     * A write survives, but with random bytes in some sectors. Other operations survive entirely.
      *
-     * @param sectors asked with numbers of sectors of the file
+     * @param sectors selects by sector number within the file
      */
     public static Survival garbage(long seed, IntPredicate sectors) {
         return new Survival(Kind.GARBAGE, seed, sectors);
     }
 
-    /** Whether a name operation happened: names are not torn. */
+    /** Whether a directory operation survives; these are never torn. */
     boolean keepsName() {
         return kind != Kind.DROPPED && kind != Kind.FIRST;
     }
 
-    /** Does to the bytes what survived of an operation. */
+    /** Applies the surviving part of an operation to a file. */
     void apply(Operation operation, FileBytes target) {
         if (kind == Kind.DROPPED) {
             return;
@@ -128,7 +128,7 @@ public final class Survival {
             }
             case SECTORS_WITHIN -> writeSectors(bytes, position, target);
             case DROPPED -> {
-                // Nothing is left of it.
+                // Nothing survives.
             }
         }
     }

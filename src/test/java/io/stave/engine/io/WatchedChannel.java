@@ -22,7 +22,7 @@ final class WatchedChannel extends AsynchronousFileChannel {
         this.channel = channel;
     }
 
-    /** A force without metadata is an fdatasync, one with it an fsync: the note tells which. */
+    /** Records an fsync if metadata is included, otherwise an fdatasync. */
     @Override
     public void force(boolean metadata) throws IOException {
         files.note(metadata ? "fsync" : "fdatasync", path);

@@ -38,34 +38,33 @@ public class WatchedFileSystem extends FileSystemProvider {
     private final Set<Path> failing = new HashSet<>();
     private final Set<Path> closed = new HashSet<>();
 
-    /** Watches nothing yet. */
     public WatchedFileSystem() {}
 
-    /** The same place, watched. */
+    /** Returns the watched equivalent of a path. */
     public Path watched(Path real) {
         return new WatchedPath(files, real);
     }
 
-    /** What has happened since this was asked for the last time. */
+    /** Returns and clears the recorded events. */
     public synchronized List<String> events() {
         List<String> all = List.copyOf(events);
         events.clear();
         return all;
     }
 
-    /** How many bytes each call was given to write since this was asked for the last time. */
+    /** Returns and clears the recorded lengths of write calls. */
     synchronized List<Integer> writes() {
         List<Integer> all = List.copyOf(writes);
         writes.clear();
         return all;
     }
 
-    /** The next force of this file or directory fails, once: as on Linux, the one after it would succeed. */
+    /** Fails the next fsync of this file or directory. As on Linux, the one after it succeeds. */
     void failForce(Path real) {
         failing.add(real);
     }
 
-    /** Nobody may open this file or directory. */
+    /** Makes opening this file or directory fail. */
     void denyAccess(Path real) {
         closed.add(real);
     }
@@ -79,7 +78,7 @@ public class WatchedFileSystem extends FileSystemProvider {
         events.add(event + " " + real.getFileName());
     }
 
-    /** To be asked before the force: whether it fails. */
+    /** Returns whether the upcoming fsync should fail. */
     boolean failsForce(Path real) {
         return failing.remove(real);
     }
@@ -100,7 +99,7 @@ public class WatchedFileSystem extends FileSystemProvider {
         return real;
     }
 
-    // ---- what is watched
+    // ---- watched operations
 
     @Override
     public AsynchronousFileChannel newAsynchronousFileChannel(
@@ -118,7 +117,7 @@ public class WatchedFileSystem extends FileSystemProvider {
         note("create", real);
     }
 
-    // ---- what is passed on
+    // ---- delegated operations
 
     @Override
     public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes)

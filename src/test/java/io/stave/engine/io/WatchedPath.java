@@ -29,7 +29,7 @@ final class WatchedPath implements Path {
         this.real = real;
     }
 
-    /** The path that it stands for. */
+    /** Returns the underlying path. */
     static Path real(Path path) {
         return path instanceof WatchedPath watched ? watched.real : path;
     }
@@ -104,7 +104,7 @@ final class WatchedPath implements Path {
 
     @Override
     public Path resolve(String other) {
-        return watched(real.resolve(other)); // not by getPath, which knows no path here
+        return watched(real.resolve(other)); // avoids getPath, which is unsupported here
     }
 
     @Override
@@ -162,7 +162,7 @@ final class WatchedPath implements Path {
         return real.toString();
     }
 
-    /** All that a path needs to find its provider. */
+    /** A minimal file system that lets a path find its provider. */
     static final class Names extends FileSystem {
 
         private final FileSystemProvider provider;

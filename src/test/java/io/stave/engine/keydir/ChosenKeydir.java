@@ -9,28 +9,24 @@ import io.stave.engine.keydir.chronicle.ChronicleKeydirFactory;
  */
 public final class ChosenKeydir {
 
-    /** The kind. */
     public static final io.stave.Keydir KIND =
             io.stave.Keydir.valueOf(System.getProperty("stave.test.keydir", io.stave.Keydir.COMPACT.name()));
 
     private ChosenKeydir() {}
 
-    /** Whether it is the compact one. */
     public static boolean isCompact() {
         return KIND == io.stave.Keydir.COMPACT;
     }
 
-    /** Options that ask for it. */
+    /** Returns the options with this keydir selected. */
     public static Options in(Options options) {
         return options.keydir(KIND);
     }
 
-    /** An empty one. */
     static KeyDirectory empty(HeapMemory memory) {
         return isCompact() ? new CompactKeydir(memory) : filler(memory).finish();
     }
 
-    /** A filler of one. */
     static KeydirFiller<?> filler(HeapMemory memory) {
         return isCompact() ? new CompactFiller(memory) : chronicle(memory).filler();
     }

@@ -54,7 +54,7 @@ class ChronicleKeydirTest {
         assertEquals(1, keydir.count());
     }
 
-    /** Maps are made for an average: keys that are longer, much longer or shorter must find room all the same. */
+    /** Maps are sized for an average key length, but much longer and shorter keys must fit too. */
     @Test
     void keysOfEveryLengthFit() {
         int[] lengths = {1, 65_535, 7, 300, 65_535, 16, 20_000, 1, 4_000};
@@ -80,7 +80,7 @@ class ChronicleKeydirTest {
         }
     }
 
-    /** A reader may be inside a map that was outgrown, until its owner says that none is. */
+    /** A reader may still be in an outgrown map until the owner declares it safe to free. */
     @Test
     void outgrownMapsAreFreedByTheirOwnerOnly() {
         for (int i = 0; i < 5_000; i++) {
@@ -96,7 +96,7 @@ class ChronicleKeydirTest {
         assertEquals(1, retired.size(), "the last one");
     }
 
-    /** Growth copies a part of the keydir: a reader of that part goes on meanwhile (I11). */
+    /** Growth copies one part of the keydir, and must not block that part's readers (I11). */
     @Test
     void readsContinueWhileAPartIsCopied() throws InterruptedException {
         int keys = 200_000;

@@ -96,7 +96,7 @@ class CompactFillerTest {
         assertTrue(keydir.bytes() < 73 * keydir.count(), keydir.bytes() + " bytes");
     }
 
-    /** As much as it would have taken by growing: an estimate costs nothing once the loading has ended. */
+    /** After loading, the keydir must use no more memory than if it had grown incrementally. */
     @Test
     void memoryFromOverestimateIsReleased() {
         filler.expect(1_000_000);
@@ -167,7 +167,7 @@ class CompactFillerTest {
         assertEquals(0, memory.bytes());
     }
 
-    /** Offers a record at once; returns whether a put lost, whose location is in {@link #superseded} then. */
+    /** Offers a record without batching. Returns whether a put lost; if so, its location is in {@link #superseded}. */
     private boolean offer(long high, long sequence, boolean tombstone, int segment) {
         boolean[] putLost = {false};
         CompactFeed feed = filler.feed(lost -> {

@@ -39,7 +39,7 @@ class CompactKeydirTest {
         assertTrue(keydir.bytes() < 64 << 10, keydir.bytes() + " bytes");
     }
 
-    /** Whoever looks something up from then on must not come upon it, for nobody waits for him. */
+    /** Later lookups must not reach the old table, since reclamation does not wait for them. */
     @Test
     void tableIsRetiredOnlyAfterItsSuccessorIsVisible() {
         int[] keys = new int[1];
@@ -126,8 +126,8 @@ class CompactKeydirTest {
     }
 
     /**
-     * Keys of one stripe, in and out; a call that is refused must have changed nothing, and succeeds when there is
-     * memory again.
+     * Inserts and removes keys of one stripe. A call that runs out of memory must change nothing, and succeed when
+     * retried with memory.
      */
     private boolean fillAndEmptyMeetsARefusal(CompactKeydir tight, HeapMemory scarce) {
         boolean refused = false;

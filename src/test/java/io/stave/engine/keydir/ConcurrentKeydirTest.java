@@ -37,7 +37,7 @@ class ConcurrentKeydirTest {
     private static final int KEYS = 4_000;
     private static final Key COUNTER = new Key(9L << 40, 1);
 
-    /** So often each thread has gone round when it ends, and each reader a thousand times as often. */
+    /** The number of rounds per thread; readers run a thousand times as many. */
     private static final int ROUNDS = TestDepth.of(20, 100, 30_000);
 
     private final EpochMemory memory = new EpochMemory(READERS);
@@ -45,7 +45,7 @@ class ConcurrentKeydirTest {
     private final ExecutorService pool = Executors.newCachedThreadPool();
     private final AtomicBoolean stop = new AtomicBoolean();
 
-    /** How often each reader, the one who overwrites and the one who comes and goes have gone round. */
+    /** Rounds completed by each reader, the overwriter, and the thread that inserts and removes. */
     private final AtomicLongArray rounds = new AtomicLongArray(READERS + 2);
 
     @AfterEach
@@ -56,9 +56,9 @@ class ConcurrentKeydirTest {
     }
 
     /**
-     * Every hundredth key is always there and keeps being overwritten, with numbers that only grow. The others come and
-     * go in waves that make the table grow and shrink. Readers check that they never miss, never see a mixture of two
-     * locations, and never go back in time.
+     * Every hundredth key is always present and is overwritten with increasing numbers. The others are inserted and
+     * removed in waves that grow and shrink the table. Readers check that they never miss a key, see a torn location,
+     * or see an older value after a newer one.
      */
     @ParameterizedTest
     @ValueSource(strings = {"even", "one stripe", "same high", "first home", "last home", "one run"})
@@ -76,9 +76,9 @@ class ConcurrentKeydirTest {
         }
         threads.add(pool.submit(() -> overwrite(family, keys, every)));
         threads.add(pool.submit(() -> comeAndGo(family, keys, every)));
-        int retired = "one stripe".equals(name) ? 5 : 0; // tables, while readers read
+        int retired = "one stripe".equals(name) ? 5 : 0; // tables retired during the reads
         while (!(enough() && memory.spoiled() >= retired) && threads.stream().noneMatch(Future::isDone)) {
-            Thread.sleep(1); // between two looks, for which there is no signal
+            Thread.sleep(1); // polls, as there is no signal to wait for
         }
         stop.set(true);
         for (Future<?> thread : threads) {
@@ -179,7 +179,10 @@ class ConcurrentKeydirTest {
         return (int) Fingerprints.mix(version + key.high() + key.low()) & Integer.MAX_VALUE;
     }
 
-    /** A put is an exchange: each location is handed out as the previous one exactly once, or stands at the end. */
+    /**
+     * A put is an atomic exchange: each location is either returned as the previous one exactly once, or remains at the
+     * end.
+     */
     @Test
     void everyLocationPutIsReplacedOrRemovedExactlyOnce() throws Exception {
         int threads = 4;
@@ -225,7 +228,7 @@ class ConcurrentKeydirTest {
         return previous;
     }
 
-    /** Counting with a compare-and-set loop loses no count, while now and then a neighbour makes the slots move. */
+    /** A compare-and-set counter must lose no increments, even while a neighbouring key makes slots move. */
     @Test
     void replaceIsACompareAndSet() throws Exception {
         int threads = 2;
@@ -266,7 +269,7 @@ class ConcurrentKeydirTest {
             boolean done = false;
             while (!done) {
                 assertTrue(keydir.find(COUNTER.high(), COUNTER.low(), COUNTER, location));
-                // Segment and offset take turns in growing, so that a mixture of two states counts wrongly.
+                // Segment and offset grow alternately, so that a torn read miscounts.
                 int segment = location.segment;
                 int offset = location.offset;
                 int more = (segment + offset) % 2;
@@ -278,9 +281,9 @@ class ConcurrentKeydirTest {
     }
 
     /**
-     * The case a sequence lock is weakest at: a writer that does nothing but write, and a reader that takes ten times
-     * as long as a write, here because its key stands at the end of a run of a thousand slots. Without the writers'
-     * courtesy it would get through by chance only.
+     * The worst case for a sequence lock: a writer that writes continuously, and a reader that takes ten times as long
+     * as a write because its key is at the end of a run of a thousand slots. Unless writers yield, the reader succeeds
+     * only by chance.
      */
     @Test
     void hotWriterDoesNotStarveASlowReader() throws Exception {
@@ -304,7 +307,7 @@ class ConcurrentKeydirTest {
             Location location = new Location();
             for (int i = 0; i < TestDepth.of(2_000, 20_000, 1_000_000); i++) {
                 int then = written.get();
-                while (written.get() < then + 20) { // begin while the writer has its processor
+                while (written.get() < then + 20) { // start while the writer is running
                     Thread.onSpinWait();
                 }
                 assertTrue(keydir.find(last.high(), last.low(), last, location));

@@ -42,7 +42,7 @@ final class EpochMemory extends HeapMemory {
         }
     }
 
-    /** How many tables were spoiled so far. */
+    /** Returns the number of tables poisoned so far. */
     synchronized int spoiled() {
         return spoiled;
     }

@@ -14,7 +14,7 @@ final class Fingerprints {
 
     private Fingerprints() {}
 
-    /** One key: where whole keys are held, its bytes are those of its fingerprint. */
+    /** A test key. For keydirs that store whole keys, its bytes are those of its fingerprint. */
     record Key(long high, int low) implements io.stave.engine.keydir.Key {
         @Override
         public int length() {
@@ -27,12 +27,12 @@ final class Fingerprints {
         }
     }
 
-    /** Makes the key number i, of so many, of one family. */
+    /** Generates key {@code i} of {@code count} keys of one distribution. */
     interface Family {
         Key key(int i, int count);
     }
 
-    /** Families of keys, from even to hostile. */
+    /** Key distributions, from uniform to adversarial. */
     static Arbitrary<Family> families() {
         return Combinators.combine(
                         Arbitraries.of(
@@ -48,7 +48,7 @@ final class Fingerprints {
                 .as(Fingerprints::family);
     }
 
-    /** Counts from one on, large ones as likely as small ones. */
+    /** Uniformly distributed counts from 1 to {@code most}. */
     static Arbitrary<Integer> evenlyUpTo(int most) {
         return Arbitraries.integers()
                 .between(1, most)
@@ -56,7 +56,6 @@ final class Fingerprints {
                 .withoutEdgeCases();
     }
 
-    /** The family of that name. */
     static Family family(String name, long seed) {
         long stripe = seed << IN_STRIPE;
         return new Family() {
@@ -66,7 +65,7 @@ final class Fingerprints {
                     case "even" -> new Key(mix(seed + i), (int) mix(seed - i));
                     case "one stripe" -> new Key(stripe | mix(seed + i) >>> SlotTable.STRIPE_BITS, i);
                     case "same high" -> new Key(seed, i);
-                    case "first home" -> new Key(stripe + 2 + i / 3, i % 3); // 0 and 1 share a place
+                    case "first home" -> new Key(stripe + 2 + i / 3, i % 3); // skips 0 and 1, which share a representation
                     case "last home" -> new Key(stripe + (1L << IN_STRIPE) - 1 - i / 2, i);
                     case "one run" -> new Key(stripe + (1L << IN_STRIPE - 1) + i, 0);
                     case "two runs" -> new Key(stripe + (1L << IN_STRIPE - 2) * (1 + i % 2) + i / 7, i);
@@ -81,7 +80,7 @@ final class Fingerprints {
         };
     }
 
-    /** Around zero, where empty slots are marked, and the signs of the words. */
+    /** Returns keys near zero, which marks empty slots, and near the sign boundaries. */
     private static Key edge(int i) {
         long[] highs = {2, -1, -2, Long.MIN_VALUE, Long.MAX_VALUE, 1L << IN_STRIPE, (1L << IN_STRIPE) - 1, 0};
         return new Key(highs[i % highs.length], i / highs.length % 4 << 30 | i / 32);

@@ -47,7 +47,7 @@ class HeapMemory implements TableMemory {
         free(table);
     }
 
-    /** Takes back what is not a table; whoever still reads in it finds it closed. */
+    /** Frees a resource other than a table immediately, so that a remaining reader finds it closed. */
     void retire(Runnable free) {
         free.run();
     }
@@ -67,12 +67,12 @@ class HeapMemory implements TableMemory {
         return bytes;
     }
 
-    /** The most that ever was out at a time. */
+    /** Returns the peak of allocated bytes. */
     synchronized long peak() {
         return peak;
     }
 
-    /** Lets so many allocations succeed, and refuses all that follow. */
+    /** Lets the given number of allocations succeed, and fails all later ones. */
     synchronized void refuseAfter(int allocations) {
         left = allocations;
     }

@@ -78,7 +78,9 @@ class KeyDirectoryProperties {
         keydir.close();
     }
 
-    /** One call, on both; percent says how likely it is a put, the rest are removals and replacements. */
+    /**
+     * Makes one call on both keydir and model: a put with the given probability, otherwise a removal or replacement.
+     */
     private void call(KeyDirectory keydir, Map<Key, Place> model, Key key, SplittableRandom random, int percent) {
         Place place = new Place(
                 random.nextInt(4), random.nextInt(4), random.nextInt(Location.MAX_LENGTH + 1), random.nextInt(128));
@@ -90,7 +92,7 @@ class KeyDirectoryProperties {
         } else if (dice % 4 > 1) {
             assertPrevious(model.remove(key), keydir.remove(key.high(), key.low(), key, location));
         } else if (dice % 4 == 1) {
-            // Half of the time the right place, half of the time a wrong one perhaps.
+            // Use the current location half of the time, and otherwise a probably wrong one.
             Place there = model.get(key);
             Place asked = there != null && random.nextBoolean() ? there : place;
             boolean stands = there != null && there.segment == asked.segment && there.offset == asked.offset;

@@ -15,7 +15,7 @@ class KeyHashTest {
     private static final KeyHash REFERENCE = new KeyHash(0x0706050403020100L, 0x0f0e0d0c0b0a0908L);
 
     /**
-     * What the reference implementation gives for the messages of 0, 1, 2 .. bytes 00 01 02 ..; see vectors_sip128 in
+     * The reference implementation's outputs for the messages 00 01 02 .. of 0, 1, 2 .. bytes; see vectors_sip128 in
      * its vectors.h.
      */
     private static final String[] VECTORS = {
@@ -38,7 +38,7 @@ class KeyHashTest {
         "6ee2a4ca67b054bbfd3315bf85230577",
     };
 
-    /** Likewise for 63 bytes. */
+    /** The reference output for 63 bytes. */
     private static final String VECTOR_63 = "5150d1772f50834a503e069a973fbd7c";
 
     @Test

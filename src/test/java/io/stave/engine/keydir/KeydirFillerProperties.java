@@ -33,7 +33,7 @@ class KeydirFillerProperties {
             return segment + "/" + offset + "/" + length + "/" + flags;
         }
 
-        /** The order recovery goes by, said as plainly as possible. */
+        /** The order that recovery uses, in its simplest form. */
         boolean beats(Offered other) {
             if (sequence != other.sequence) {
                 return sequence > other.sequence;
@@ -145,11 +145,14 @@ class KeydirFillerProperties {
         }
     }
 
-    /** The segments of even id one by one, each record of an odd key twice at once; the others as they come. */
+    /**
+     * Flushes after each record of an even segment, and immediately offers it again if its key is odd. Other records
+     * are batched.
+     */
     private static List<String> offerAll(KeydirFiller<?> filler, Family family, int universe, List<Offered> records) {
         List<String> losers = new ArrayList<>();
         RecordFeed feed = filler.feed(loser -> losers.add(place(loser)));
-        RecordFeed again = filler.feed(loser -> {}); // a record offered again at once says nothing new
+        RecordFeed again = filler.feed(loser -> {}); // offering a record again immediately has no effect
         for (Offered r : records) {
             Key key = family.key(r.key, universe);
             offer(feed, key, r);
@@ -187,7 +190,7 @@ class KeydirFillerProperties {
             }
         }
         assertEquals(live, keydir.count());
-        for (int i = 0; i < universe; i++) { // what came out is a keydir like any other
+        for (int i = 0; i < universe; i++) { // the result is a fully functional keydir
             Key key = family.key(i, universe);
             boolean there = keydir.find(key.high(), key.low(), key, location);
             assertEquals(there, keydir.put(key.high(), key.low(), key, 1, i, 1, 0, location));

@@ -21,7 +21,7 @@ public class KeydirLincheckTest {
 
     private final KeyDirectory keydir = ChosenKeydir.empty(new HeapMemory());
 
-    /** Starts with a run of slots, so that putting and removing in it moves others. */
+    /** Starts with a run of occupied slots, so that puts and removals move other entries. */
     public KeydirLincheckTest() {
         for (int i = 1; i < 6; i += 2) {
             keydir.put(high(i), i, print(i), 0, 0, 1, 0, new Location());
@@ -63,7 +63,7 @@ public class KeydirLincheckTest {
         return new Fingerprints.Key(high(key), key);
     }
 
-    /** All of one home, two and two of one first word. */
+    /** All keys share a home slot, and pairs of them share their high word. */
     private static long high(int key) {
         return (5L << 56) + key / 2;
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 @ExtendWith(NeedsChronicle.Condition.class)
 public @interface NeedsChronicle {
 
-    /** Asks what an open would ask. */
+    /** Runs the same check as an open. */
     final class Condition implements ExecutionCondition {
         @Override
         public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {

@@ -20,7 +20,7 @@ class TableSizingTest {
                     .capacity();
             assertTrue(bytes >= Math.min(next, 1 << 20) * TableSizing.SLOT, "fits");
             pages = (next * TableSizing.SLOT + TableSizing.PAGE - 1) / TableSizing.PAGE;
-            if (pages > 4) { // bytes a key right after growth, at the worst
+            if (pages > 4) { // worst-case bytes per key, right after growth
                 double worst = (double) pages * TableSizing.PAGE / TableSizing.limit(slots);
                 assertTrue(worst < 36, worst + " bytes a key after growth from " + slots + " slots to " + next);
             }

@@ -123,7 +123,7 @@ class GroupRecordsTest {
     @Test
     void findsEveryKeyWhileItGrows() {
         for (int i = 0; i < 3000; i++) {
-            // Every third one in the same bucket, every second key twice.
+            // Every third key falls into the same bucket, and keys repeat in pairs.
             add(put((i / 2) * (i % 3 == 0 ? 1L << 20 : 1)), i + 1);
             for (int j = 0; j <= i; j += 1 + i / 50) {
                 assertNewest(j, i);
@@ -175,7 +175,7 @@ class GroupRecordsTest {
         }
     }
 
-    /** A failed write to the file leaves the limit of the buffer anywhere. */
+    /** A failed write can leave the buffer's limit anywhere. */
     @Test
     void isReusableRegardlessOfBufferPosition() {
         add(put(1), 1);
@@ -187,7 +187,7 @@ class GroupRecordsTest {
     }
 
     /**
-     * The leader fills in checksums, which moves the limit of the buffer, while others decide conditions against the
+     * The leader moves the buffer's limit as it fills in checksums, while other threads evaluate conditions against the
      * group.
      */
     @Test
@@ -281,7 +281,7 @@ class GroupRecordsTest {
         return RecordFormat.flags(group.buffer(), group.at(i));
     }
 
-    /** What the scanner goes by: all records of a batch but the last say that more follows. */
+    /** The scanner relies on a continuation flag in every record of a batch but the last. */
     @Test
     void batchIsMarkedInItsRecords() {
         add(put(1), 5);
@@ -323,7 +323,7 @@ class GroupRecordsTest {
         assertTrue(own.hasBatch());
     }
 
-    /** Readers look into the overlay for as long as they like. */
+    /** Readers may keep using the overlay indefinitely. */
     @Test
     void overlayStaysValidAfterTheGroupIsReused() {
         addBatch(List.of(put(1), delete(2), put(3, 0, value(9), Durability.OS), put(1, 0, value(7), Durability.OS)), 1);
@@ -359,7 +359,7 @@ class GroupRecordsTest {
         assertEquals(12345, group.expiry(0));
     }
 
-    /** A reader must not walk over all records of a key that a batch writes over and over (I11). */
+    /** A lookup must not traverse all records of a key that a batch writes repeatedly (I11). */
     @Test
     @Timeout(600)
     void lookupStaysFastWithAHotKeyInTheSameBucket() {

@@ -15,7 +15,7 @@ class HintBudgetTest {
 
     private final HintBudget budget = new HintBudget();
 
-    /** Appends single records until the budget ends the segment; returns how many it took. */
+    /** Appends single records until the budget is exhausted, and returns their number. */
     private int fillSegment() {
         int records = 0;
         for (; budget.admits(1, KEY_LENGTH); records++) {

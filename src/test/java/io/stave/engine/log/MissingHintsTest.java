@@ -118,12 +118,12 @@ class MissingHintsTest {
         }
     }
 
-    /** Those that were made before are not lost: the next open reads the others' segments. */
+    /** Hints rebuilt before the crash are kept, and the next open scans only the other segments. */
     @Test
     void crashDuringRebuildLeavesRemainingSegmentsToScan() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
         Gate third = directory.hold(FileOp.RENAME, HintFile.temporaryName(3)::equals);
-        Stave unused = open(directory); // the machine it runs on is lost
+        Stave unused = open(directory); // never closed: the machine crashes
         third.awaitArrivals(1);
         SimulatedDirectory crashed = disk.crash(CrashState.everything());
         directory.open(third);
@@ -135,7 +135,7 @@ class MissingHintsTest {
         }
     }
 
-    /** The merge has deleted the files of its inputs when the hint of one gets its name. */
+    /** The merge deletes its input files before the hint of one of them is renamed into place. */
     @Test
     void segmentMergedDuringRebuildGetsNoHint() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
@@ -153,7 +153,7 @@ class MissingHintsTest {
         assertEquals(List.of(), disk.leaks());
     }
 
-    /** It waits only for the hint that the sealer is writing. */
+    /** Close waits only for the hint that the sealer is writing. */
     @Test
     void closeCancelsTheRebuild() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
@@ -172,7 +172,7 @@ class MissingHintsTest {
         }
     }
 
-    /** A hint is advice: where one cannot be made, the others are. */
+    /** Hints are optional: if one cannot be built, the others still are. */
     @Test
     void failedRebuildDoesNotStopTheStore() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
@@ -186,7 +186,7 @@ class MissingHintsTest {
         }
     }
 
-    /** Nothing is written any more when its force fails, so only the close is left to tell. */
+    /** No write follows the failed fsync, so only close can report it. */
     @Test
     void failedHintFsyncIsReportedNoLaterThanClose() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
@@ -197,7 +197,7 @@ class MissingHintsTest {
         assertEquals(List.of(), disk.leaks());
     }
 
-    /** A store that has stopped can still be read, so a snapshot says nothing of it. */
+    /** A stopped store is still readable, so a snapshot does not report the failure. */
     @Test
     void closeStillReportsFailedFsyncAfterASnapshot() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
@@ -209,7 +209,7 @@ class MissingHintsTest {
         assertEquals(List.of(), disk.leaks());
     }
 
-    /** Without hints the tombstones would stay: nothing tells that no older segment has their keys. */
+    /** Without hints, merges cannot prove that no older segment has a key, so tombstones would stay. */
     @Test
     void putsLeaveSpaceForMissingHints() throws Exception {
         int keys = storeOfLongKeysWithoutHints();
@@ -239,7 +239,7 @@ class MissingHintsTest {
     void rebuildDoesNotUseTheDeleteReserve() throws Exception {
         int unused = storeOfLongKeysWithoutHints();
         disk.delete("RESERVE");
-        // A merge and a hint fit in, but not beside what is kept for deletes.
+        // A merge and a hint fit, but not in addition to the reserve for deletes.
         disk.capacity(disk.totalBytes() - disk.free() + (140 << 10));
         try (Stave store = Engine.open(disk, LONG_KEYS, true)) {
             assertEquals(Set.of(), hints());
@@ -249,7 +249,7 @@ class MissingHintsTest {
         }
     }
 
-    /** Their hints are long; returns how many there are. */
+    /** Creates a store whose hints would be large, and returns its number of keys. */
     private int storeOfLongKeysWithoutHints() throws IOException {
         SimulatedDirectory made = new SimulatedDirectory();
         made.capacity(8 << 20);

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 class PeriodicSyncTest {
 
     /**
-     * The thread that forces must not wait for the leader, who may be resting: an interval could end meanwhile, and its
-     * writes would stay unforced.
+     * The sync thread must not wait for the leader, which may be stalled: an interval could elapse meanwhile and leave
+     * its writes unsynced.
      */
     @Test
     void syncMarkerOfBusyWritersJoinsTheirNextGroup() {

@@ -31,13 +31,13 @@ class SealedHintsTest {
     private final SimulatedDirectory directory = new SimulatedDirectory();
     private final Random random = new Random(11);
 
-    /** What a store is used for. */
+    /** The write pattern. */
     enum Use {
-        /** Each key once. */
+        /** Each key is written once. */
         LOADED,
-        /** Of these one that is overwritten in its own segment is known by the keydir. */
+        /** Keys are overwritten within their segment, which the keydir detects. */
         OVERWRITTEN,
-        /** A key that is put again after a delete is not in the keydir. */
+        /** Keys are put again after a delete, which has removed them from the keydir. */
         DELETED
     }
 

@@ -32,7 +32,7 @@ class SealerTest {
         Silence.enable();
     }
 
-    /** Fills the active segment, so that the next put rolls away from it. */
+    /** Fills the active segment, so that the next put rolls. */
     private void fill(int key) {
         store.put(new byte[] {(byte) key}, new byte[3900]);
     }
@@ -67,7 +67,7 @@ class SealerTest {
                 List.of(SegmentStats.State.SEALED, SegmentStats.State.SEALED, SegmentStats.State.ACTIVE), states());
     }
 
-    /** A sealed segment vouches for all before it: none may be sealed before an older one. */
+    /** A sealed segment implies that all earlier ones are complete, so none may be sealed before an older one. */
     @Test
     void segmentsAreSealedInOrder() {
         fill(1);

@@ -62,7 +62,7 @@ class SegmentPreallocatorTest {
         return new byte[] {(byte) i};
     }
 
-    /** After three of them a segment is more than half full, after the fourth it is full. */
+    /** Three of these puts fill more than half a segment, and four fill it. */
     private static void put(Stave store, int key) {
         store.put(key(key), new byte[900]);
     }
@@ -158,7 +158,7 @@ class SegmentPreallocatorTest {
                 throw new ForceFailedException(name, new IOException("Input/output error"));
             }
         });
-        put(store, 4); // which was forced itself
+        put(store, 4); // a synced write
         assertThrows(StoreFailedException.class, () -> put(store, 5));
         assertEquals(900, store.get(key(3)).length);
         store.close();
@@ -185,10 +185,7 @@ class SegmentPreallocatorTest {
         }
     }
 
-    /**
-     * Its link is forced by nobody: would the next segment name it, a power loss would take acknowledged writes with
-     * it.
-     */
+    /** Its link is never synced. If the next segment referred to it, a power failure would lose acknowledged writes. */
     @Test
     void emptySegmentIsNeverAPredecessor() {
         Stave store = open(directory);
@@ -225,7 +222,7 @@ class SegmentPreallocatorTest {
         }
     }
 
-    /** Up to twice its length. */
+    /** It may grow to twice its length. */
     @Test
     void fullSegmentGrowsWhileTheNextIsBeingCreated() throws Exception {
         Options growing = OPTIONS.segmentLength(32 << 20).durability(Durability.OS);
@@ -252,7 +249,9 @@ class SegmentPreallocatorTest {
         return store.stats().segments().stream().map(SegmentStats::length).toList();
     }
 
-    /** What dies in the active segment cannot be merged: a long batch must not make it long for what follows. */
+    /**
+     * Garbage in the active segment cannot be merged, so a large batch must not enlarge the segment for later writes.
+     */
     @Test
     void smallPutsLeaveSegmentEnlargedByALargeBatch() {
         try (Stave store = Engine.open(disk, OPTIONS.segmentLength(256 << 20), true)) {
@@ -278,14 +277,15 @@ class SegmentPreallocatorTest {
             }
             List<Long> lengths = lengths(store);
             assertTrue(lengths.stream().noneMatch(length -> length > 100 << 20 >> 3), lengths::toString);
-            // The last ones but for the active one. A thirty-second of the store is less than four of them.
+            // Check the last segments before the active one. Each must exceed four batches, although 1/32 of the store
+            // is less.
             for (long length : lengths.subList(lengths.size() - 5, lengths.size() - 1)) {
                 assertTrue(length > 4 << 20, lengths::toString);
             }
         }
     }
 
-    /** Four forces take longer than half a segment: then there is a whole one. */
+    /** If the four fsyncs take longer than filling half a segment, they get a whole segment's time. */
     @Test
     void preallocationStartsEarlierAfterWritersWaited() throws Exception {
         try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false)) {
@@ -296,12 +296,12 @@ class SegmentPreallocatorTest {
         }
     }
 
-    /** One that holds nothing may be dropped; what was created to follow it would follow nothing. */
+    /** An empty segment may be dropped, which would leave its preallocated successor without a predecessor. */
     @Test
     void noSegmentIsPreallocatedAfterAnEmptyOne() throws Exception {
         Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false);
         waitForTheSecond(store);
-        store.put(key(4), new byte[10]); // what is dead in the second segment has it merged
+        store.put(key(4), new byte[10]); // garbage makes the second segment eligible for a merge
         Background.await(() -> disk(3));
         AtomicBoolean failing = new AtomicBoolean(true);
         directory.rule((act, name, position, length) -> {
@@ -326,7 +326,7 @@ class SegmentPreallocatorTest {
         }
     }
 
-    /** Has a writer wait for the second segment, and go on there. */
+    /** Makes a writer wait for the second segment and then continue in it. */
     private void waitForTheSecond(Stave store) throws Exception {
         Gate creation = directory.hold(FileOp.FORCE, SECOND::equals);
         store.put(key(1), new byte[2500]);

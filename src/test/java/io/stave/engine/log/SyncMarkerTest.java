@@ -62,7 +62,7 @@ class SyncMarkerTest {
         return Engine.open(directory, OPTIONS, true);
     }
 
-    /** What is appended while a force runs is not part of it. */
+    /** An fsync does not cover what is appended while it runs. */
     @Test
     void recordAppendedDuringFsyncIsNotMarkedSynced() throws InterruptedException {
         store.put(key(1), new byte[10], OS);
@@ -74,8 +74,7 @@ class SyncMarkerTest {
         while (store.stats().commits().forces() == 0) {
             Thread.onSpinWait();
         }
-        // The simulation forces what is there when the force is done: so what came during it is durable too, and only
-        // this is not.
+        // A simulated fsync covers everything present when it completes, so only the following write is unsynced.
         store.put(key(4), new byte[10], OS);
         List<Operation> unsynced = unsyncedWrites();
         assertEquals(1, unsynced.size());
@@ -98,7 +97,7 @@ class SyncMarkerTest {
     }
 
     /**
-     * Two segments that are not forced, the sealer being held: any mix of what was written of them is a crash and no
+     * With two unsynced segments and the sealer blocked, any subset of their writes is a valid crash state, not
      * corruption.
      */
     @Test
@@ -118,8 +117,7 @@ class SyncMarkerTest {
     }
 
     /**
-     * The tail of the first segment was never written and looks like its end; the records of the second must not
-     * outlive it.
+     * The first segment's lost tail looks like its end, but the second segment's records must not survive without it.
      */
     @Test
     void lostTailAlsoDropsTheNextSegment() throws InterruptedException {
@@ -137,7 +135,7 @@ class SyncMarkerTest {
         store.close();
     }
 
-    /** Two records in the first segment, two in the second, nothing forced, nothing sealed. */
+    /** Writes two records to each of two segments, neither synced nor sealed. */
     private Gate twoSegments() throws InterruptedException {
         store.put(key(1), new byte[1900], OS);
         Gate sealer = directory.hold(FileOp.FORCE, FIRST::equals);

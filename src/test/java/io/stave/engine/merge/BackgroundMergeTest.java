@@ -63,7 +63,7 @@ class BackgroundMergeTest {
         return StoreInternals.backgroundMerge(store);
     }
 
-    /** Lets the background do all that it wants to do now; returns how many rounds that took. */
+    /** Runs the background merge until it is idle, and returns the number of rounds. */
     private static int settle(Stave store) {
         int rounds = 0;
         while (merge(store).work() == 0) {
@@ -89,7 +89,7 @@ class BackgroundMergeTest {
         expected.forEach((key, value) -> assertArrayEquals(value, store.get(key(key))));
     }
 
-    /** The bytes that all files of the store take on the disk. */
+    /** Returns the store's total disk usage in bytes. */
     private long onDisk() throws IOException {
         return directory.totalBytes() - directory.usableBytes();
     }
@@ -115,10 +115,7 @@ class BackgroundMergeTest {
         assertContentsAfterReopen(store);
     }
 
-    /**
-     * The mean of what is on the disk during the second fifth of the steps and during the last one; the most of all
-     * steps after the first fifth.
-     */
+    /** Mean disk usage during the second and the last fifth of the steps, and the peak after the first fifth. */
     private record DiskUse(double early, double late, long most) {}
 
     private interface Step {
@@ -139,7 +136,7 @@ class BackgroundMergeTest {
         return new DiskUse(sums[1], sums[4], most);
     }
 
-    /** A new key for each that goes: half of all records are tombstones. */
+    /** Each deleted key is replaced by a new one, so half of all records are tombstones. */
     @Test
     void diskUsageConvergesUnderKeyChurn() throws IOException {
         Stave store = open(directory, MergePolicy.automatic());
@@ -156,7 +153,7 @@ class BackgroundMergeTest {
         assertContentsAfterReopen(store);
     }
 
-    /** Random keys put and deleted, so that tombstones, puts and older puts of a key lie everywhere. */
+    /** Scatters each key's tombstones, puts and older puts across the segments. */
     @Test
     void diskUsageConvergesUnderRandomPutsAndDeletes() throws IOException {
         Stave store = open(directory, MergePolicy.automatic());
@@ -184,7 +181,7 @@ class BackgroundMergeTest {
             delete(store, i);
             settle(store);
         }
-        // What the active segment holds cannot be merged before it is full; and a little is not worth a merge.
+        // The active segment cannot be merged until it is full, and a little garbage does not trigger a merge.
         for (int i = 0; store.stats().segments().size() > 2 || i < 300; i++) {
             put(store, 0, i, 200);
             delete(store, 0);
@@ -330,7 +327,7 @@ class BackgroundMergeTest {
         assertEquals(0, BackgroundMerge.untilWindowOpens(at4, at4, at10));
     }
 
-    /** The name of a segment with much to gain. */
+    /** Returns the file name of a segment with much garbage. */
     private String deadest(Stave store) {
         SegmentStats deadest = store.stats().segments().get(0);
         for (SegmentStats segment : store.stats().segments()) {

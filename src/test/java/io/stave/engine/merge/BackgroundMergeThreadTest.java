@@ -43,7 +43,7 @@ class BackgroundMergeThreadTest {
     private static final String THREAD = "stave-merge";
     private static final int KEYS = 200;
 
-    /** One of so many puts is joined by one of a key that is never written again. */
+    /** One put in this many also writes a key that is never overwritten. */
     private static final int PUTS_PER_PERMANENT_KEY = 8;
 
     private static final Options OPTIONS =
@@ -76,12 +76,12 @@ class BackgroundMergeThreadTest {
                 .anyMatch(thread -> thread.getName().equals(THREAD));
     }
 
-    /** An operation of the background merge, for a rule. */
+    /** Lets a rule match only operations of the background merge. */
     private static boolean onMergeThread() {
         return Thread.currentThread().getName().equals(THREAD);
     }
 
-    /** Nothing is written any more when its force fails, so only the close is left to tell. */
+    /** No write follows the failed fsync, so only close can report it. */
     @Test
     void failedMergeFsyncIsReportedNoLaterThanClose() {
         Predicate<String> itsOwn = name -> onMergeThread() && GateDirectory.segment(name);
@@ -96,7 +96,7 @@ class BackgroundMergeThreadTest {
         assertEquals(List.of(), files.leaks());
     }
 
-    /** A put has said that a force failed; that the merge meets the failure too is no news. */
+    /** A put has already reported the failed fsync, so the merge hitting it too adds nothing. */
     @Test
     void closeDoesNotRepeatFailureAlreadyThrownByPut() {
         Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
@@ -114,7 +114,7 @@ class BackgroundMergeThreadTest {
     }
 
     /**
-     * Each thread takes memory of its own, a multiple of the longest value; a heap that does for one may not do for
+     * Each thread needs a multiple of the longest value in memory, so a heap may suffice for one thread but not for
      * all.
      */
     @Test
@@ -124,7 +124,7 @@ class BackgroundMergeThreadTest {
         directory.rule((act, name, position, length) -> {
             String thread = Thread.currentThread().getName();
             if (thread.startsWith(THREAD) && act == FileOp.FORCE) {
-                LockSupport.parkNanos(5_000_000); // so that writers are held back
+                LockSupport.parkNanos(5_000_000); // so that writers are throttled
             }
             if (thread.equals("stave-merge-helper") && act == FileOp.CREATE) {
                 refused.incrementAndGet();
@@ -132,7 +132,7 @@ class BackgroundMergeThreadTest {
             }
         });
         Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
-        SplittableRandom random = new SplittableRandom(7); // so that much lives in each segment
+        SplittableRandom random = new SplittableRandom(7); // so that each segment keeps many live records
         int[] last = new int[KEYS];
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(10);
         try (Stave store = open(OPTIONS)) {
@@ -158,7 +158,7 @@ class BackgroundMergeThreadTest {
         assertEquals(List.of(), files.leaks());
     }
 
-    /** All keys once, then any. */
+    /** Puts each key once, then random keys. */
     private static void putRandom(Stave store, int i, SplittableRandom random, int[] last) {
         int key = i < KEYS ? i : random.nextInt(KEYS);
         last[key] = i;
@@ -186,7 +186,7 @@ class BackgroundMergeThreadTest {
         return (double) stats.space().deadBytes() / stats.space().diskBytes();
     }
 
-    /** Tombstones are short: much can die before a segment is full. */
+    /** Tombstones are short, so much garbage can accumulate before a segment fills. */
     @Test
     void deletesTriggerAMerge() {
         try (Stave store = open(OPTIONS)) {
@@ -236,8 +236,8 @@ class BackgroundMergeThreadTest {
     }
 
     /**
-     * Puts until the merge stands at the gate. Some of what is put lives on, in every segment: a merge that comes late
-     * finds nothing alive in what has only been overwritten, and drops it without writing anything.
+     * Puts until the merge reaches the gate. Every segment keeps some live records, since a late merge would otherwise
+     * drop its inputs without writing anything.
      */
     private static int putUntil(Stave store, Gate gate) {
         int i = 0;
@@ -293,7 +293,7 @@ class BackgroundMergeThreadTest {
         }
     }
 
-    /** At a byte a second it would rest for days, in the middle of a round. */
+    /** At one byte per second, the merge would sleep for days in the middle of a round. */
     private static int putUntilTheMergeRests(Stave store) {
         AtomicInteger puts = new AtomicInteger();
         Background.await(() -> {
@@ -318,7 +318,7 @@ class BackgroundMergeThreadTest {
             }
             assertTrue(dead(store) > 0.15, () -> store.stats().toString());
             directory.open(gate);
-            // It finds out with the next groups.
+            // The next write groups detect the change.
             int puts = i;
             AtomicBoolean changed = new AtomicBoolean();
             Background.await(() -> {
@@ -347,7 +347,7 @@ class BackgroundMergeThreadTest {
         }
     }
 
-    /** A merge that fails cannot help, however much is dead. */
+    /** Throttling cannot help a failing merge, however much garbage there is. */
     @Test
     void failingMergeDoesNotThrottleWriters() {
         directory.rule((act, name, position, length) -> {

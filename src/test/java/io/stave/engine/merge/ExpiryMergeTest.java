@@ -70,10 +70,7 @@ class ExpiryMergeTest {
         store = Engine.open(directory, options, true);
     }
 
-    /**
-     * Segment 1 holds an old value of "k" and segment 3 a newer one that expires; segments 2 and 4 are full of
-     * something else.
-     */
+    /** Puts an old value of "k" in segment 1 and a newer, expiring one in segment 3. Segments 2 and 4 are filler. */
     private void hideAnOldValue() {
         store.put(key("k"), OLD);
         fill("f1");
@@ -81,7 +78,7 @@ class ExpiryMergeTest {
         fill("f2");
     }
 
-    /** Whatever the clock shows, and however often the store is opened. */
+    /** Checks across clock settings and reopens. */
     private void assertOldValueNeverReturns() {
         for (long time : new long[] {START, START + 999, START + 1000, Long.MAX_VALUE, 0, Long.MIN_VALUE}) {
             clock.set(time);
@@ -171,7 +168,7 @@ class ExpiryMergeTest {
         assertNull(store.get(key("k")));
     }
 
-    /** Endless overwriting, deleting and expiring needs no more room than what is alive and a little more. */
+    /** Continuous overwrites, deletes and expiry need little more space than the live data. */
     @Test
     void diskUsageConverges() {
         Random random = new Random(1);
@@ -202,7 +199,7 @@ class ExpiryMergeTest {
                                 - store.stats().space().liveBytes());
             }
         }
-        // Of 6,000 writes 200 to 300 are alive at a time, with some 150 bytes each.
+        // Of 6,000 writes, 200 to 300 are live at a time, with about 150 bytes each.
         assertTrue(most < 3000, "so many bytes are left beside the live ones: " + most);
         clock.advance(1000);
         for (int i = 0; i < 40; i++) {
@@ -214,7 +211,7 @@ class ExpiryMergeTest {
     }
 
     /**
-     * Nothing tells by the earliest expiry that there ever was one: it is never to come, or all of it was swept or
+     * The earliest expiry does not reveal that a segment had expiring records: they never expire, or were all swept or
      * overwritten.
      */
     @Test
@@ -234,9 +231,7 @@ class ExpiryMergeTest {
         assertEquals(0, store.stats().space().diskBytes());
     }
 
-    /**
-     * A put with an expiry that was overwritten in its segment is not in the hint, so after an open nobody knows of it.
-     */
+    /** An expiring put that was overwritten within its segment is not in the hint, so it is unknown after a reopen. */
     @Test
     void overwrittenExpiringPutLeavesNoTombstone() {
         store.put(key("k"), OLD, SECOND);
@@ -252,7 +247,7 @@ class ExpiryMergeTest {
         assertTrue(store.planMerge().isEmpty());
     }
 
-    /** A tombstone that was overwritten in its segment is not in the hint either, and counts as dead bytes. */
+    /** A tombstone that was overwritten within its segment is not in the hint either, and counts as garbage. */
     @Test
     void overwrittenTombstoneNotInHintIsDroppedInOneMerge() throws IOException {
         store.put(key("k"), OLD);
@@ -289,7 +284,7 @@ class ExpiryMergeTest {
         assertOldValueNeverReturns();
     }
 
-    /** As above, but it expires after the sweep that a merge begins with, and so the merge itself meets it. */
+    /** As above, but the record expires after the merge's initial sweep, so the merge itself encounters it. */
     @Test
     void recordExpiringDuringMergeStillShadowsOlderPuts() {
         hideAnOldValue();
@@ -313,7 +308,7 @@ class ExpiryMergeTest {
         assertEquals(64 + 20 + 2 + 50, store.stats().space().diskBytes());
     }
 
-    /** A merge asks once for its sweep, and then for itself. */
+    /** A merge reads the clock once for its sweep, and then again for itself. */
     private void reopenWithAClockThatGoesOnWhenItWasAskedOnce() {
         AtomicInteger asked = new AtomicInteger();
         InstantSource hasty = () -> Instant.ofEpochMilli(asked.getAndIncrement() == 0 ? START : START + 1000);
@@ -324,8 +319,8 @@ class ExpiryMergeTest {
     }
 
     /**
-     * Once it was swept by a clock that was ahead, the keydir knows nothing of it, and the merge cannot see that it
-     * ever counted.
+     * After a sweep with a fast clock, the keydir has forgotten the record, and the merge cannot tell that it was ever
+     * live.
      */
     @Test
     void recordSweptByFastClockStillShadowsOlderPuts() {
@@ -362,7 +357,7 @@ class ExpiryMergeTest {
         assertOldValueNeverReturns();
     }
 
-    /** A newer value hides the older ones itself, for as long as there is a record of it. */
+    /** A newer value shadows the older ones for as long as its record exists. */
     @Test
     void overwrittenExpiredRecordNeedsNoTombstone() {
         hideAnOldValue();
@@ -378,7 +373,7 @@ class ExpiryMergeTest {
         assertOldValueNeverReturns();
     }
 
-    /** Whether it was swept or deleted cannot be told any more, so it is taken for the worse. */
+    /** The merge cannot tell whether the key was swept or deleted, so it assumes the worse case. */
     @Test
     void deletedExpiringPutStillShadowsOlderPuts() {
         hideAnOldValue();
@@ -413,7 +408,7 @@ class ExpiryMergeTest {
         assertEquals(70, store.get(key("k")).length);
     }
 
-    /** Wherever the machine goes down in a merge, and whatever the clock shows at the next open. */
+    /** Covers every crash point of the merge, and different clock settings at the next open. */
     @Test
     void crashDuringMergeResurrectsNoOlderPut() {
         for (List<Long> inputs : List.of(List.of(3L), List.of(1L), List.of(1L, 3L), List.of(2L, 3L))) {
@@ -463,10 +458,7 @@ class ExpiryMergeTest {
         return tried;
     }
 
-    /**
-     * A tombstone in the place of a put has a hint and a digest like any record, and what is recovered from them is the
-     * same.
-     */
+    /** A tombstone that replaces an expired put is covered by hint and digest like any record. */
     @Test
     void hintAndScanRecoveryAgreeOnExpiryTombstones() throws IOException {
         hideAnOldValue();

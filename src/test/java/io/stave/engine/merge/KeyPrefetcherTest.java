@@ -39,7 +39,7 @@ class KeyPrefetcherTest {
         return fingerprint.high;
     }
 
-    /** Walks as a merge does; returns how many records it saw. */
+    /** Scans like a merge and returns the number of records. */
     private int walk(LogFile log) throws IOException {
         int[] seen = new int[1];
         SimulatedDirectory directory = new SimulatedDirectory();
@@ -79,7 +79,7 @@ class KeyPrefetcherTest {
             LogFile log = new LogFile(1, 1).put(1, "key", "value");
             int length = random.nextInt(3 * RecordFormat.HEADER_LENGTH);
             for (int i = 0; i < length; i++) {
-                // Small numbers make headers that could be.
+                // Small numbers produce plausible headers.
                 log.raw(1, random.nextBoolean() ? random.nextInt(4) : random.nextInt(256));
             }
             assertEquals(1, walk(log), "it does not verify");

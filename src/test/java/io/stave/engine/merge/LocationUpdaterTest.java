@@ -30,7 +30,7 @@ class LocationUpdaterTest extends MergeStores {
     private final GateDirectory directory = new GateDirectory(files);
     private final Set<String> openedAfterCommit = ConcurrentHashMap.newKeySet();
 
-    /** Segments of which half is dead, with more keys than are looked up together. */
+    /** Returns a store whose segments are half garbage, with more keys than one lookup batch. */
     private Stave overwritten() {
         Stave store = Engine.open(directory, OPTIONS, true);
         for (int i = 0; i < 120; i++) {
@@ -45,7 +45,7 @@ class LocationUpdaterTest extends MergeStores {
         }
     }
 
-    /** Merges what is sealed, and notes what is opened for reading after the commit. */
+    /** Merges the sealed segments and records which files are opened after the commit. */
     private void merge(Stave store) {
         List<Long> ids = ids(store);
         boolean[] committed = new boolean[1];
@@ -82,7 +82,7 @@ class LocationUpdaterTest extends MergeStores {
         assertEquals(List.of(), files.leaks());
     }
 
-    /** The merge is committed, so the store would have to stop. */
+    /** The merge is already committed, so a failure would have to stop the store. */
     @Test
     void outputIsScannedEvenIfNoFileCanBeOpened() {
         Stave store = overwritten();
@@ -112,15 +112,15 @@ class LocationUpdaterTest extends MergeStores {
     }
 
     /**
-     * A tombstone that must stay lies beside a newer put of its key: only one of them is in the hint, and the keydir
-     * knows the put.
+     * The output holds a retained tombstone and a newer put of its key. Only one is in the hint, and the keydir points
+     * to the put.
      */
     @Test
     void tombstoneDoesNotReplaceNewerPutOfItsKey() {
         Stave store = Engine.open(directory, OPTIONS, true);
         store.put(key("again"), Keys.value(1, 1960));
         store.put(key("x1"), Keys.value(2, 1960));
-        // The segment that has more to copy comes first, so the tombstone does.
+        // The segment with more to copy is merged first, so the tombstone comes first.
         store.delete(key("again"));
         store.put(key("x2"), Keys.value(3, 2000));
         store.put(key("dead"), Keys.value(4, 1000));

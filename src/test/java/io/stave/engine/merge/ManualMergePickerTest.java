@@ -79,7 +79,7 @@ class ManualMergePickerTest {
         assertEquals(
                 List.of(2L),
                 plan(segment(1, 100, 0, 0, 1, 4), segment(2, 100, 0, 30, 5, 9)).segmentIds());
-        // The older segment has dead records, but they are younger than every tombstone.
+        // The older segment has dead records, but they are newer than every tombstone.
         MergePlan chosen =
                 ManualMergePicker.plan(List.of(segment(1, 0, 50, 0, 10, 14), segment(2, 100, 0, 30, 5, 9)), Set.of(2L));
         assertEquals(List.of(2L), chosen.segmentIds());

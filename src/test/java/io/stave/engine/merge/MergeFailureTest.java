@@ -92,8 +92,8 @@ class MergeFailureTest extends MergeStores {
     }
 
     /**
-     * What is appended while a merge commits was not forced by it, and a power cut takes it back: the MANIFEST must not
-     * call that damage.
+     * The merge's fsync does not cover writes appended during its commit. If a power failure loses them, the MANIFEST
+     * must not make that look like corruption.
      */
     @Test
     void mergeMarksOnlySyncedDataAsSynced() {
@@ -118,7 +118,7 @@ class MergeFailureTest extends MergeStores {
         }
     }
 
-    /** What is put while a merge copies supersedes records that it has not come to, and those are not copied. */
+    /** Puts during a merge supersede records that it has not reached yet, and those are not copied. */
     @Test
     void supersedingWritesAreSyncedBeforeInputsAreDeleted() {
         SimulatedDirectory directory = new SimulatedDirectory();
@@ -132,7 +132,7 @@ class MergeFailureTest extends MergeStores {
         boolean[] late = new boolean[1];
         GateDirectory.Rule putting = gated.rule((act, name, position, length) -> {
             if (act == GateDirectory.FileOp.CREATE && GateDirectory.segment(name) && !late[0]) {
-                late[0] = true; // the first copy has been judged, and no other
+                late[0] = true; // only the first record has been checked for liveness
                 for (int i = 1; i < 12; i++) {
                     store.put(Keys.key(i), new byte[1], WriteOptions.defaults().durability(Durability.OS));
                 }
@@ -148,7 +148,7 @@ class MergeFailureTest extends MergeStores {
         }
     }
 
-    /** The log is forced on another thread. */
+    /** The log is synced on another thread. */
     @Test
     void mergeSyncsTheLogBeforeItCommits() throws Exception {
         GateDirectory gated = new GateDirectory(several());
@@ -179,7 +179,7 @@ class MergeFailureTest extends MergeStores {
         }
     }
 
-    /** The inputs are there until the keydir points at the copies. */
+    /** The inputs remain until the keydir points to the copies. */
     @Test
     void everyKeyIsReadableThroughoutAMerge() {
         GateDirectory gated = new GateDirectory(several());
@@ -202,7 +202,7 @@ class MergeFailureTest extends MergeStores {
         store.close();
     }
 
-    /** Bit 3 of the byte in the middle of what "x1" holds in segment 1. */
+    /** Flips bit 3 of a byte in the middle of the value of "x1" in segment 1. */
     private static SimulatedDirectory damaged(SimulatedDirectory directory) throws IOException {
         byte[] content = directory.content("0000000000000001.seg");
         content[64 + 20 + 20 + 4 + 1960 + 20 + 20 + 2 + 900] ^= 8;
@@ -234,7 +234,7 @@ class MergeFailureTest extends MergeStores {
             assertThrows(CorruptionException.class, () -> reopened.get(key("x1")));
             assertTrue(reopened.stats().segments().get(0).damaged(), "the damage is known for good");
             assertTrue(reopened.planMerge().excluded().get(0).reason().startsWith("damaged"));
-            // What was lost can be written again.
+            // The lost key can be written again.
             reopened.put(key("x1"), new byte[] {1});
             assertArrayEquals(new byte[] {1}, reopened.get(key("x1")));
         }
@@ -305,13 +305,13 @@ class MergeFailureTest extends MergeStores {
         assertEquals(List.of(), files.leaks());
     }
 
-    /** As at any other force (I8). */
+    /** Like any other failed fsync (I8). */
     @Test
     void failedOutputFsyncStopsTheStore() {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
-        // A batch lies in one segment.
+        // A batch is stored in one segment.
         Batch batch = new Batch();
         for (int i = 0; i < 12; i++) {
             batch.put(Keys.key(i), Keys.value(i, 1000));
@@ -391,7 +391,7 @@ class MergeFailureTest extends MergeStores {
         Thread merger = Thread.currentThread();
         directory.rule((act, name, position, length) -> {
             if (act == GateDirectory.FileOp.CREATE && name.endsWith(".hint.tmp") && Thread.currentThread() == merger) {
-                // The copies are written, the keydir still points at the originals.
+                // The copies are written, but the keydir still points to the originals.
                 store.put(Keys.key(0), newest);
                 store.delete(Keys.key(1));
             }

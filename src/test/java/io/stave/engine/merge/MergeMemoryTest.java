@@ -44,7 +44,7 @@ class MergeMemoryTest extends MergeStores {
         assertTrue(committed[0]);
         gated.remove(exhausted);
         assertNotNull(store.get(key("gone")));
-        // Else it would be deleted, and merged away, with no regard to the copy that nobody knows of.
+        // Otherwise the key could be deleted and merged away while an untracked copy remains.
         assertThrows(StoreFailedException.class, () -> store.delete(key("gone")));
         assertThrows(StoreFailedException.class, store::merge);
         try (Stave recovered = open(directory.crash(CrashState.syncedOnly()))) {

@@ -23,12 +23,12 @@ class MergePickerTest {
 
     private static final int HEADER = 64;
 
-    /** How long a new segment may get. */
+    /** The maximum length of a new segment. */
     private static final long LENGTH = 10_000;
 
     private static final MergePolicy POLICY = MergePolicy.automatic();
 
-    /** Only the limit that a test sets counts. */
+    /** Disables all triggers, so that only the one a test sets applies. */
     private static final MergePolicy NONE =
             POLICY.deadRatio(1).segmentDeadRatio(1).smallSegments(Integer.MAX_VALUE);
 
@@ -231,7 +231,7 @@ class MergePickerTest {
         assertEquals(List.of(1L), plan.segmentIds());
     }
 
-    /** Nobody knows before which of them can go, nor what has expired without anything older. */
+    /** The planner cannot know which tombstones can be dropped, or which expired records shadow nothing. */
     @Test
     void planFitsFreeSpaceEvenIfAllTombstonesStay() {
         Candidate[] segments = {tombstones(1, 0, 100, 3000, true), tombstones(2, 0, 90, 2900, true)};
@@ -257,9 +257,7 @@ class MergePickerTest {
                 "nothing lives in it, so it needs no room");
     }
 
-    /**
-     * Carries out whatever is chosen, on paper, from many beginnings: each round gains something, and there is an end.
-     */
+    /** Simulates the chosen plans from many random starting points. */
     @Test
     void everyPlanReclaimsSpaceAndPlanningTerminates() {
         for (int seed = 0; seed < 2000; seed++) {
@@ -295,7 +293,7 @@ class MergePickerTest {
                 live += input.liveBytes();
                 tombstones += input.tombstoneBytes();
             }
-            // Some, all or none of the tombstones may go.
+            // Some, all or none of the tombstones are dropped.
             tombstones = tombstones * random.nextInt(3) / 2;
             segments.removeIf(segment -> ids.contains(segment.stats().id()));
             if (live + tombstones > 0) {

@@ -27,7 +27,7 @@ public class MergeRateLimiterTest {
         return new MergeRateLimiter(policy, latency, clock, () -> hurry, () -> cancelled, () -> pauses++);
     }
 
-    /** Moves bytes, each piece taking some time, while reads take so long. */
+    /** Transfers bytes with the given time per piece and read latency. */
     private void move(MergeRateLimiter limiter, long bytes, long nanosForAPiece, long readNanos) throws IOException {
         limiter.during(moved -> {
             for (long done = 0; done < bytes; done += PIECE) {

@@ -26,8 +26,7 @@ import org.junit.jupiter.api.Test;
 class MergeSequencesTest extends MergeStores {
 
     /**
-     * What a merge copies comes input by input, and an input that is an output itself may hold records newer than those
-     * of the next.
+     * A merge copies input by input, and an input that is itself a merge output may hold newer records than the next.
      */
     @Test
     void sequenceRangeIsCorrectForOutOfOrderRecords() throws IOException {
@@ -101,7 +100,7 @@ class MergeSequencesTest extends MergeStores {
         }
     }
 
-    /** As they lie on the disk. */
+    /** Returns a segment's sequences in file order. */
     private static List<Long> sequences(SimulatedDirectory directory, long id) throws IOException {
         Manifest manifest = ManifestFile.read(directory);
         List<Long> sequences = new ArrayList<>();

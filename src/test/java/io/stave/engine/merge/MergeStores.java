@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeAll;
 /** Store fixtures for the merge tests. */
 abstract class MergeStores {
 
-    /** Nothing is merged but by the test. */
+    /** Manual merges only. */
     static final Options OPTIONS = Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
 
     @BeforeAll

@@ -61,7 +61,7 @@ class MergeThreadsTest extends MergeStores {
         return background(store).round(sealed(store), THREADS);
     }
 
-    /** All sealed segments, whether anything is to be gained from them or not. */
+    /** Returns a plan with all sealed segments, whether or not they hold garbage. */
     private static MergePlan sealed(Stave store) {
         List<SegmentStats> sealed = store.stats().segments().stream()
                 .filter(segment -> segment.state() == SegmentStats.State.SEALED && !segment.damaged())
@@ -73,11 +73,11 @@ class MergeThreadsTest extends MergeStores {
         return Thread.currentThread().getName().equals(THREAD);
     }
 
-    /** Some ten segments with live and dead records and tombstones. */
+    /** Writes about ten segments with live records, dead records and tombstones. */
     private static void fill(Stave store, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         for (int i = 0; i < 90; i++) {
-            // Half of the keys are left alone after a while, so that not everything that lives is in the last segment.
+            // Half of the keys stop being written, so that not all live records are in the last segment.
             int key = i < 45 ? i % KEYS : random.nextInt(KEYS / 2);
             if (random.nextInt(4) == 0) {
                 store.delete(Keys.key(key));
@@ -87,7 +87,7 @@ class MergeThreadsTest extends MergeStores {
         }
     }
 
-    /** Each thread has something to copy here, and so creates a segment of its own. The first record of all is dead. */
+    /** Gives each thread something to copy, so that each creates its own output. The very first record is dead. */
     private static void fillSegmentsOfOneRecord(Stave store) {
         for (int i = 0; i <= KEYS; i++) {
             store.put(Keys.key(i % KEYS), Keys.value(i, 3000));
@@ -134,7 +134,7 @@ class MergeThreadsTest extends MergeStores {
         }
     }
 
-    /** Each thread waits here for the others, so they do work beside each other; and each gets as much to copy. */
+    /** Each thread waits for the others, which proves that they run concurrently. All get the same amount to copy. */
     @Test
     void workersShareTheInputs() {
         GateDirectory directory = new GateDirectory(new SimulatedDirectory());
@@ -281,7 +281,7 @@ class MergeThreadsTest extends MergeStores {
         assertStopped(store, files, expected);
     }
 
-    /** What the other one has met first would by itself only leave an input out (I8). */
+    /** The other thread's earlier read error alone would only skip an input (I8). */
     @Test
     void failedFsyncStopsStoreDespiteConcurrentReadError() {
         SimulatedDirectory files = new SimulatedDirectory();
@@ -350,7 +350,6 @@ class MergeThreadsTest extends MergeStores {
         }
     }
 
-    /** With as many threads as there are inputs, and more. */
     @Test
     void usesNoMoreWorkersThanInputs() {
         try (Stave store = open(new SimulatedDirectory())) {

@@ -114,8 +114,8 @@ class MergerTest extends MergeStores {
     }
 
     /**
-     * The planner guesses by figures; the filter of an older segment that holds a newer record of the key says
-     * otherwise.
+     * The planner estimates from statistics, but the filter of an older segment that holds a newer record of the key
+     * keeps the tombstone.
      */
     @Test
     void mergeThatCanDropNothingChangesNothing() throws IOException {
@@ -224,7 +224,7 @@ class MergerTest extends MergeStores {
         }
     }
 
-    /** The copy of a tombstone that has to stay is no reason for the next merge. */
+    /** A tombstone that had to be copied must not trigger another merge. */
     @Test
     void keptTombstoneIsNotPlannedAgain() {
         SimulatedDirectory directory = new SimulatedDirectory();

@@ -67,7 +67,7 @@ class SweeperTest {
         assertEquals(List.of(), files.leaks());
     }
 
-    /** From the hints, which know nothing of sweeps. */
+    /** Reopens from the hints, which do not record sweeps. */
     private void reopen() throws IOException {
         closing.close();
         files = files.afterCrash(CrashState.syncedOnly());
@@ -85,7 +85,7 @@ class SweeperTest {
         return Write.put(bytes, components.reads.fingerprint(bytes), value, expiry, Condition.ALWAYS, 0, Durability.OS);
     }
 
-    /** Has the segment that is written to end here. */
+    /** Rolls the active segment. */
     private void seal() {
         components.writeQueue.forceThen(() -> {});
         put("fill " + components.stats().lastVersion(), 3900, RecordFormat.NO_EXPIRY);
@@ -158,7 +158,7 @@ class SweeperTest {
         components.sweeper.sweepAll();
         assertEquals(1, components.stats().keys());
         assertEquals(RECORD, segment(1).expiredBytes());
-        // What was put after that walk is not forgotten, nor what it had seen.
+        // Expiries from both before and after that sweep are still tracked.
         put("c", 100, START + 400);
         clock.set(START + 400);
         components.sweeper.sweepAll();
@@ -201,7 +201,7 @@ class SweeperTest {
         assertEquals(0, components.stats().keys());
     }
 
-    /** Nobody calls anything, and the segment is never sealed: the clock goes on, or jumps, and that is found out. */
+    /** With no calls and no sealed segment, the sweep must still notice the clock advancing or jumping. */
     @Tag("proof")
     @Test
     void backgroundSweepRunsUnderAnyMergePolicy() throws IOException {
@@ -217,7 +217,7 @@ class SweeperTest {
             Background.await(() -> components.stats().keys() == 1);
             clock.set(START + 100_000_000);
             Background.await(() -> components.stats().keys() == 0);
-            // There is nothing left that it could wait for; it hears of the next.
+            // The sweeper has no expiry to wait for, so the next put must wake it.
             put("next", 100, START + 100_000_001);
             clock.set(START + 100_000_001);
             Background.await(() -> components.stats().keys() == 0);
@@ -225,7 +225,7 @@ class SweeperTest {
         }
     }
 
-    /** A sixteenth of the segment at a time: no timer for each key, and no busy loop. */
+    /** Sweeping a sixteenth of a segment at a time avoids both per-key timers and a busy loop. */
     @Test
     void nextSweepIsDueWhenAnotherSixteenthExpires() {
         int records = 30;
@@ -341,7 +341,6 @@ class SweeperTest {
         assertEquals(RECORD, segment(1).expiredBytes());
     }
 
-    /** Whatever cannot be read: it is tried again, but not at once. */
     @Test
     void unreadableSegmentIsRetriedAfterAnHour() {
         put("a", 100, START + 10);
@@ -408,7 +407,7 @@ class SweeperTest {
         assertEquals(0, components.stats().space().expiredBytes());
     }
 
-    /** Between the copy of a record and the swing of the keydir: then the copy is dead, and nothing points at it. */
+    /** If the sweep falls between copying a record and repointing the keydir, the copy is unreferenced garbage. */
     @Test
     void recordSweptDuringMergeIsDeadInTheOutput() throws IOException {
         put("a", 100, START + 10);

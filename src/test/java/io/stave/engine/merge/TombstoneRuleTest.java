@@ -87,7 +87,7 @@ class TombstoneRuleTest {
         assertTrue(mustKeep(List.of(younger), Set.of(), "a", 9));
     }
 
-    /** The smallest sequence of a segment decides, not its id: the output of a merge has a large id and old records. */
+    /** A segment's age is its smallest sequence, not its id: a merge output has a high id and old records. */
     @Test
     void mergeOutputIsAsOldAsItsOldestRecord() throws IOException {
         Segment output = sealed(new LogFile(900, 0).put(1, "a", "1").put(500, "b", "2"));
@@ -119,7 +119,7 @@ class TombstoneRuleTest {
     void staleHintIsNotTrusted() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
         assertTrue(mustKeep(List.of(older), Set.of(), "a", 3));
-        // Somebody put back the hint of a backup, in which the segment held something else.
+        // Simulate a hint restored from a backup in which the segment had other contents.
         LogFile other = new LogFile(1, 1).put(1, "z", "1");
         new HintBuilder(directory, HASH).build(other.saveTo(directory).sealed());
         assertTrue(mustKeep(List.of(older), Set.of(), "a", 3));
@@ -143,7 +143,7 @@ class TombstoneRuleTest {
         Segment first = sealed(new LogFile(1, 1).put(1, "a", "1"));
         Segment second = sealed(new LogFile(2, 10).put(10, "b", "1"));
         TombstoneRule rule = new TombstoneRule(directory, List.of(first, second), Set.of());
-        rule.consider(fingerprint("b"), 5); // "b" is held by a younger segment only
+        rule.consider(fingerprint("b"), 5); // only a newer segment holds "b"
         rule.consider(fingerprint("a"), 20);
         rule.consider(fingerprint("c"), 4);
         rule.consider(fingerprint("b"), 19);
@@ -165,7 +165,7 @@ class TombstoneRuleTest {
         assertTrue(rule.complete());
     }
 
-    /** However many tombstones there are, the heap holds so many. */
+    /** Heap usage is bounded regardless of the number of tombstones. */
     @Test
     void tombstonesOverTheLimitAreKeptAndReported() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "key 7", "1"));

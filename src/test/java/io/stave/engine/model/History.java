@@ -28,16 +28,16 @@ public final class History {
         }
     }
 
-    /** What is known of a key after a write. */
+    /** The model of a key after a write. */
     private record Written(int key, KeyModel cell) {}
 
-    /** What a crash may take back as a whole: a write, or a batch; version 0 if it was not acknowledged. */
+    /** A write or batch that a crash loses atomically; the version is 0 if it was not acknowledged. */
     private record Event(List<Written> writes, long firstVersion) {
         boolean answered() {
             return firstVersion != 0;
         }
 
-        /** The same writes, with another cell for some. */
+        /** Returns this event with its writes transformed. */
         Event with(UnaryOperator<Written> change) {
             return new Event(writes.stream().map(change).toList(), firstVersion);
         }
@@ -48,22 +48,21 @@ public final class History {
     private final List<Event> volatileEvents = new ArrayList<>();
     private long largestVersion;
 
-    /** Of a store in which nothing expires. */
+    /** Creates the history of a store in which nothing expires. */
     public History() {
         this(() -> Long.MIN_VALUE);
     }
 
-    /** Of a store whose clock shows so many epoch milliseconds. */
+    /** Creates a history with a clock in epoch milliseconds. */
     public History(LongSupplier clock) {
         this.clock = clock;
     }
 
-    /** An independent copy. */
     public History copy() {
         return copy(clock);
     }
 
-    /** An independent copy with a clock of its own. */
+    /** Returns an independent copy with its own clock. */
     public History copy(LongSupplier itsClock) {
         History copy = new History(itsClock);
         copy.durable.putAll(durable);
@@ -72,12 +71,12 @@ public final class History {
         return copy;
     }
 
-    /** A write was applied and got a version, which nobody may have seen before (I3). */
+    /** Records an applied write, whose version must be new (I3). */
     public void applied(int key, byte @Nullable [] value, long version) {
         applied(key, value, 0, version);
     }
 
-    /** A write was applied whose value expires, or never if that is 0. */
+    /** Records an applied write with an expiry; 0 means none. */
     public void applied(int key, byte @Nullable [] value, long expiry, long version) {
         if (version <= largestVersion) {
             throw new AssertionError("version " + version + " was given out after version " + largestVersion);
@@ -86,7 +85,7 @@ public final class History {
         volatileEvents.add(new Event(List.of(written(key, value, expiry, version)), version));
     }
 
-    /** A batch was applied: its versions follow each other. */
+    /** Records an applied batch, whose versions are consecutive. */
     public void applied(List<Change> batch, long firstVersion) {
         if (firstVersion <= largestVersion) {
             throw new AssertionError("version " + firstVersion + " was given out after version " + largestVersion);
@@ -95,20 +94,17 @@ public final class History {
         volatileEvents.add(new Event(written(batch, firstVersion), firstVersion));
     }
 
-    /**
-     * A write was given to the store and not acknowledged: it is not visible, and until the next force a crash may show
-     * it.
-     */
+    /** Records an unacknowledged write. It is invisible, but a crash before the next fsync may expose it. */
     public void unanswered(int key, byte @Nullable [] value) {
         unanswered(key, value, 0);
     }
 
-    /** The same for a value that expires. */
+    /** As above, with an expiry. */
     void unanswered(int key, byte @Nullable [] value, long expiry) {
         volatileEvents.add(new Event(List.of(written(key, value, expiry, 0)), 0));
     }
 
-    /** The same for a batch. */
+    /** As above, for a batch. */
     public void unanswered(List<Change> batch) {
         volatileEvents.add(new Event(written(batch, 0), 0));
     }
@@ -128,7 +124,7 @@ public final class History {
         return new Written(key, cell);
     }
 
-    /** Nothing acknowledged so far may be lost any more, and nothing else may come back. */
+    /** Records that all acknowledged writes are durable and that no unacknowledged write can appear. */
     public void allDurable() {
         TreeMap<Integer, KeyModel> state = state();
         durable.clear();
@@ -136,12 +132,12 @@ public final class History {
         volatileEvents.clear();
     }
 
-    /** Whether there is nothing that a crash may take back. */
+    /** Whether a crash can lose nothing. */
     public boolean allIsDurable() {
         return volatileEvents.isEmpty();
     }
 
-    /** The same, but what was not acknowledged since the last acknowledgement may still be there. */
+    /** Like {@link #allDurable}, but unacknowledged writes after the last acknowledged one may still appear. */
     public void acknowledgedIsDurable() {
         List<Event> last = new ArrayList<>();
         volatileEvents.forEach(event -> {
@@ -161,7 +157,7 @@ public final class History {
         return state;
     }
 
-    /** What the running store must show. */
+    /** Returns the expected contents of the running store. */
     public Map<Integer, ModelValue> now() {
         TreeMap<Integer, ModelValue> visible = new TreeMap<>();
         state().forEach((key, cell) -> {
@@ -173,7 +169,7 @@ public final class History {
         return visible;
     }
 
-    /** The records that the running store need not show, and may hold: for each key the longest. */
+    /** Returns the invisible records that the running store may still hold; the longest for each key. */
     Map<Integer, ModelValue> hidden() {
         TreeMap<Integer, ModelValue> hidden = new TreeMap<>();
         state().forEach((key, cell) -> {
@@ -187,7 +183,7 @@ public final class History {
         return hidden;
     }
 
-    /** What a key holds, or null if it is absent. */
+    /** Returns a key's value, or null if it is absent. */
     @Nullable
     ModelValue held(int key) {
         return now().get(key);
@@ -199,14 +195,14 @@ public final class History {
         return held == null ? 0 : held.version();
     }
 
-    /** The clock went on, so that more may have expired. */
+    /** Records that the clock advanced, so that more values may have expired. */
     public void clockWentOn() {
         durable.replaceAll((key, cell) -> cell.at(clock.getAsLong()));
         volatileEvents.replaceAll(
                 event -> event.with(written -> new Written(written.key, written.cell.at(clock.getAsLong()))));
     }
 
-    /** The clock was set back, and the store shows {@code found}: of what had expired some may be there again. */
+    /** Checks {@code found} after the clock was set back, when expired values may have reappeared. */
     void clockWasSetBack(Map<Integer, ModelValue> found) {
         Map<Integer, KeyModel> state = state();
         if (!agrees(state, found)) {
@@ -216,8 +212,8 @@ public final class History {
     }
 
     /**
-     * What the running store has shown tells of the newest write that it has acknowledged; of the ones before a crash
-     * may tell more.
+     * Applies an observation of the running store to the key's newest acknowledged write only; a crash may reveal more
+     * about earlier ones.
      */
     private void know(int key, KeyModel cell) {
         for (int i = volatileEvents.size() - 1; i >= 0; i--) {
@@ -232,8 +228,8 @@ public final class History {
     }
 
     /**
-     * The store shows {@code found} after a crash: it must be the state behind a prefix. From here on that is what is
-     * durable.
+     * Checks that {@code found} after a crash is the state after a prefix of the writes, and makes it the durable
+     * state.
      */
     public void recovered(Map<Integer, ModelValue> found) {
         TreeMap<Integer, KeyModel> state = new TreeMap<>(durable);
@@ -263,7 +259,7 @@ public final class History {
         found.values().forEach(held -> largestVersion = Math.max(largestVersion, held.version()));
     }
 
-    /** If the state agrees with what was found, adds to {@code known} what that tells. */
+    /** If the state matches what was found, adds what follows from that to {@code known}. */
     private boolean agree(Map<Integer, KeyModel> state, Map<Integer, ModelValue> found, Map<Integer, KeyModel> known) {
         boolean agrees = agrees(state, found);
         if (agrees) {
@@ -291,7 +287,7 @@ public final class History {
         return keys;
     }
 
-    /** Applies an event; the version of a write that was never answered is whatever was found, if it is a new one. */
+    /** Applies an event. An unacknowledged write takes the version that was found, provided that is a new one. */
     private void apply(Event event, Map<Integer, KeyModel> state, Map<Integer, ModelValue> found) {
         for (Written written : event.writes) {
             KeyModel cell = written.cell;

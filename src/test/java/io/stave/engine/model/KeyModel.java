@@ -16,25 +16,25 @@ import org.jspecify.annotations.Nullable;
  */
 record KeyModel(@Nullable ModelValue held, boolean lapsed, Set<ModelValue> ghosts) {
 
-    /** Of a key that holds nothing. */
+    /** The model of an absent key. */
     static final KeyModel EMPTY = new KeyModel(null, false, Set.of());
 
     static KeyModel of(ModelValue held, long now) {
         return new KeyModel(held, held.expired(now), Set.of());
     }
 
-    /** What the clock shows is told to each cell. */
+    /** Returns this model after the clock has reached {@code now}. */
     KeyModel at(long now) {
         return held != null && held.expired(now) ? new KeyModel(held, true, ghosts) : this;
     }
 
-    /** What must be shown, or null. */
+    /** Returns the value that must be visible, or null. */
     @Nullable
     ModelValue visible(long now) {
         return held == null || held.expired(now) ? null : held;
     }
 
-    /** Whether this may be shown, after an open or after the clock was set back; null is nothing. */
+    /** Whether the value may be visible after an open or after the clock was set back; null means absent. */
     boolean allows(@Nullable ModelValue shown, long now) {
         if (shown == null) {
             return held == null || lapsed || held.expired(now);
@@ -43,7 +43,7 @@ record KeyModel(@Nullable ModelValue held, boolean lapsed, Set<ModelValue> ghost
                 && ((held != null && held.matches(shown)) || ghosts.stream().anyMatch(ghost -> ghost.matches(shown)));
     }
 
-    /** What is known once this was shown; {@code shown} is allowed. */
+    /** Returns the model after observing {@code shown}, which must be allowed. */
     KeyModel after(@Nullable ModelValue shown, long now) {
         if (shown != null) {
             return new KeyModel(shown, lapsed || !ghosts.isEmpty() || shown.expired(now), Set.of());
@@ -55,7 +55,7 @@ record KeyModel(@Nullable ModelValue held, boolean lapsed, Set<ModelValue> ghost
         return still.isEmpty() ? EMPTY : new KeyModel(null, false, still);
     }
 
-    /** One of two cells that the same was seen of. */
+    /** Combines two models that match the same observation. */
     KeyModel or(KeyModel other) {
         Set<ModelValue> all = new HashSet<>(ghosts);
         all.addAll(other.ghosts);

@@ -8,7 +8,6 @@ import java.util.Random;
 /** The small set of edge-case keys that the models use, and a generator of unique values. */
 public final class Keys {
 
-    /** How many keys there are. */
     public static final int COUNT = 12;
 
     private static final byte[][] KEYS = new byte[COUNT][];
@@ -23,12 +22,11 @@ public final class Keys {
 
     private Keys() {}
 
-    /** The bytes of key {@code i}. */
     public static byte[] key(int i) {
         return KEYS[i].clone();
     }
 
-    /** A value of so many bytes; with eight or more it is different for each {@code number}. */
+    /** Returns a value that is unique to {@code number} if it has at least eight bytes. */
     public static byte[] value(int number, int length) {
         byte[] value = filled(number, length);
         if (length >= Long.BYTES) {
@@ -43,7 +41,7 @@ public final class Keys {
         return bytes;
     }
 
-    /** A short name for messages. */
+    /** Abbreviates a value for messages. */
     static String show(byte[] value) {
         return value.length + " bytes " + HexFormat.of().formatHex(Arrays.copyOf(value, Math.min(8, value.length)));
     }

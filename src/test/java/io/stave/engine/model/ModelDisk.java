@@ -7,53 +7,39 @@ import java.io.IOException;
 /** The disk under a model-tested store, and the ways in which it can crash. */
 interface ModelDisk {
 
-    /** How the store is opened. */
     Options options();
 
-    /** Opens the store. */
     Stave open();
 
-    /** Whether the store that was opened sweeps on a thread of its own. */
+    /** Whether the open store sweeps on a background thread. */
     boolean inBackground();
 
-    /** Whether a crash takes back nothing that was handed to the operating system. */
+    /** Whether everything written to the OS survives a crash. */
     boolean keepsWhatWasAppended();
 
-    /**
-     * After the next so many operations the disk crashes in the middle of what is being done; false if it cannot do
-     * that.
-     */
+    /** Schedules a crash after the given number of operations; returns false if unsupported. */
     boolean crashAfter(int operations);
 
-    /** The next write to a file breaks off after so many bytes; false if the disk cannot do that. */
+    /** Fails the next file write after the given number of bytes; returns false if unsupported. */
     boolean failNextWrite(int bytes);
 
-    /** No write fails any more. */
+    /** Cancels a pending write failure. */
     void failNoWrite();
 
-    /**
-     * The machine goes down, if it has not yet, and what comes up is chosen by the seed. The store that was open is
-     * given up.
-     */
+    /** Crashes the machine, if it has not crashed yet, and abandons the store. The seed determines what survives. */
     void crash(Stave store, long seed) throws IOException;
 
-    /**
-     * The process dies, and what it had handed to the operating system is there, but not forced. The store that was
-     * open is given up.
-     */
+    /** Kills the process and abandons the store. Everything written to the OS remains, but unsynced. */
     void kill(Stave store) throws IOException;
 
-    /** A merge or a close comes, which waits for the sealer; or it is over. */
+    /** Blocks or releases the sealer, which a merge or a close must wait for. */
     void holdSealing(boolean hold);
 
-    /** The store was closed; power may fail now, as the seed chooses. */
+    /** Called after a close; may simulate a power failure, depending on the seed. */
     void closed(long seed) throws IOException;
 
-    /**
-     * Compares recovery from hints with recovery by scans, without changing what is on the disk. The store is not open.
-     */
+    /** Compares recovery from hints with recovery by scanning, without modifying the disk. The store must be closed. */
     void compareRecoveries() throws IOException;
 
-    /** Frees what it took. */
     void close() throws IOException;
 }

@@ -10,17 +10,16 @@ import java.util.Arrays;
  */
 public record ModelValue(long version, byte[] value, long expiry) {
 
-    /** Something that never expires. */
+    /** Creates a value that never expires. */
     public ModelValue(long version, byte[] value) {
         this(version, value, 0);
     }
 
-    /** Whether it is not to be seen any more. */
     public boolean expired(long now) {
         return expiry != 0 && expiry <= now;
     }
 
-    /** Whether {@code shown} may be this; what was never acknowledged may have any version. */
+    /** Whether {@code shown} can be this value; an unacknowledged write may have any version. */
     boolean matches(ModelValue shown) {
         return (version == 0 || version == shown.version)
                 && expiry == shown.expiry

@@ -71,7 +71,7 @@ class ReadViewProperties {
         life.end();
     }
 
-    /** A write, in the order of the versions; a delete has no value. */
+    /** A write, ordered by version; a delete has no value. */
     private record Written(long version, int key, byte[] value) {}
 
     private static final class Scenario {
@@ -83,7 +83,7 @@ class ReadViewProperties {
         private SimulatedProcess process;
         private Stave writer;
 
-        /** All writes up to this version are forced, and up to that one synced. */
+        /** The highest version that is fsynced, and the highest that readers are guaranteed to see. */
         private long forced;
 
         private long synced;
@@ -99,7 +99,7 @@ class ReadViewProperties {
         void step() throws IOException {
             int choice = random.nextInt(100);
             if (choice < 45) {
-                // A force would wait for the sealer, which holds the segment while it is being held.
+                // An fsync would wait for the blocked sealer, which has the segment locked.
                 boolean weak = sealsLate || choice % 3 == 0;
                 write(weak ? WriteOptions.defaults().durability(Durability.OS) : WriteOptions.defaults());
             } else if (choice < 48) {
@@ -129,7 +129,7 @@ class ReadViewProperties {
             }
         }
 
-        /** What an idle writer has written last is forced and marked, in whatever mode. */
+        /** An idle writer syncs and marks its last writes, whatever their durability. */
         private void idle() {
             process.holdSealing(false);
             StoreInternals.periodicSync(writer).mark();
@@ -166,11 +166,11 @@ class ReadViewProperties {
                 allSeeTheLastWrite();
             }
             openWriter();
-            forced = last(); // a kill takes nothing back, and recovery forces and seals what it finds
+            forced = last(); // a kill loses nothing, and recovery syncs and seals what it finds
             synced = forced;
         }
 
-        /** A kill takes nothing back, so recovery will find all of it, and readers need not wait for that. */
+        /** A kill loses nothing, so readers need not wait for recovery to see every write. */
         private void allSeeTheLastWrite() throws IOException {
             readers.add(new TrackedReader(ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, !sealsLate)));
             for (TrackedReader shown : readers) {
@@ -191,8 +191,8 @@ class ReadViewProperties {
         }
 
         /**
-         * It shows a moment of the history: not before the last one, all that is synced, nothing that a power cut could
-         * take back.
+         * A reader must show a point in the history that is no older than its previous one, includes everything marked
+         * as synced, and excludes anything a power failure could lose.
          */
         private void judge(TrackedReader shown) {
             TreeMap<Integer, String> contents = contents(shown.reader);
@@ -224,7 +224,7 @@ class ReadViewProperties {
                     .orElseThrow();
         }
 
-        /** The versions at which the store held just this. */
+        /** Returns the versions at which the store had exactly these contents. */
         private Collection<Long> moments(TreeMap<Integer, String> contents) {
             List<Long> moments = new ArrayList<>();
             TreeMap<Integer, String> state = new TreeMap<>();
@@ -277,7 +277,7 @@ class ReadViewProperties {
         return contents;
     }
 
-    /** A reader, and what it showed when it was judged last. */
+    /** A reader and its contents at the last check. */
     private static final class TrackedReader {
         final ReadOnlyStave reader;
         long version;
@@ -287,7 +287,9 @@ class ReadViewProperties {
             this.reader = reader;
         }
 
-        /** Whatever the writer did, killed, recovered and merged: until it is refreshed it shows the same. */
+        /**
+         * A reader's contents must not change until it is refreshed, even if the writer is killed, recovers or merges.
+         */
         void isUnchanged() {
             assertEquals(contents, contents(reader));
             assertEquals(version, reader.version());

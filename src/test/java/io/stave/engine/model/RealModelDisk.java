@@ -54,14 +54,14 @@ public final class RealModelDisk implements ModelDisk {
 
     @Override
     public void failNoWrite() {
-        // None does.
+        // Writes never fail here.
     }
 
     @Override
     public void crash(Stave store, long seed) throws IOException {
         Path copy = base.resolve(String.valueOf(++copies));
         Files.createDirectory(copy);
-        // The MANIFEST first: what it lists is there until a later one is installed, and segments only grow.
+        // Copy the MANIFEST first: the files it lists remain until a later one is installed, and segments only grow.
         Files.copy(path.resolve("MANIFEST"), copy.resolve("MANIFEST"));
         for (Path file : files(path)) {
             String name = String.valueOf(file.getFileName());
@@ -86,17 +86,17 @@ public final class RealModelDisk implements ModelDisk {
 
     @Override
     public void holdSealing(boolean hold) {
-        // It comes when it comes.
+        // The sealer cannot be controlled here.
     }
 
     @Override
     public void closed(long seed) {
-        // The process has not died, and the machine cannot be made to.
+        // A real power failure cannot be simulated.
     }
 
     @Override
     public void compareRecoveries() {
-        // Done where it is cheap, in the simulation.
+        // Only done in the simulation, where it is cheap.
     }
 
     @Override
@@ -107,7 +107,7 @@ public final class RealModelDisk implements ModelDisk {
         Files.delete(base);
     }
 
-    /** What a merge has replaced may be deleted at any moment. */
+    /** Merge inputs may be deleted at any moment. */
     private static void copyIfThere(Path from, Path to) throws IOException {
         try {
             Files.copy(from, to);

@@ -77,7 +77,7 @@ class RunningStoreCrashTest {
             Background<Boolean> merger = Background.start(() -> merge(store, byHand, over));
             try {
                 for (int i = 0; i < CRASHES && !writer.done(); i++) {
-                    LockSupport.parkNanos(random.nextInt(40_000_000)); // not until something: at any moment
+                    LockSupport.parkNanos(random.nextInt(40_000_000)); // crash at a random moment
                     int forced = writes.forced();
                     CrashState state = i % 3 == 0 ? CrashState.syncedOnly() : CrashState.random(random.nextLong());
                     verify(disk.afterCrash(state), writes, forced);
@@ -92,7 +92,7 @@ class RunningStoreCrashTest {
         verify(disk.afterCrash(CrashState.syncedOnly()), writes, writes.count());
     }
 
-    /** Forces and deletes take a while, and the roll's forces so long that a segment is often full before. */
+    /** Slows down fsyncs and deletes, and a roll's fsyncs so much that the segment often fills first. */
     private static void delay(FileOp act, int reluctance) {
         ThreadLocalRandom random = ThreadLocalRandom.current();
         boolean force = act == FileOp.FORCE || act == FileOp.FORCE_NAMES;
@@ -118,7 +118,7 @@ class RunningStoreCrashTest {
                 writes.begin(List.of(key), true);
                 store.delete(key(key));
             } else if (kind < 6) {
-                boolean large = random.nextInt(8) == 0; // then it is a group of its own
+                boolean large = random.nextInt(8) == 0; // a large write gets its own group
                 int least = large ? 20_000 : 0;
                 Set<Integer> keys = new LinkedHashSet<>();
                 for (int i = large ? 24 : random.nextInt(2, 8); i > 0; i--) {
@@ -148,7 +148,7 @@ class RunningStoreCrashTest {
         return ByteBuffer.allocate(Integer.BYTES).putInt(key).array();
     }
 
-    /** Says which change put it. */
+    /** Returns a value that identifies its change. */
     private static byte[] value(int number, int length) {
         byte[] value = new byte[Math.max(Integer.BYTES, length)];
         Arrays.fill(value, (byte) number);
@@ -156,7 +156,7 @@ class RunningStoreCrashTest {
         return value;
     }
 
-    /** Recovers, and looks for a moment at which the store held what it holds now. */
+    /** Recovers, and checks that the contents match some point in the history. */
     private static void verify(SimulatedDirectory left, Writes writes, int least) {
         int[] found = new int[KEYS];
         try (Stave store = Engine.open(left, Options.defaults().mergePolicy(MergePolicy.manual()), true)) {
@@ -170,16 +170,16 @@ class RunningStoreCrashTest {
                 () -> "no moment from change " + least + " of " + writes.count() + " had " + Arrays.toString(found));
     }
 
-    /** What the one writer has begun to write, in its order, and how much of it was forced for certain. */
+    /** The changes that the single writer has started, in order, and how many are known to be synced. */
     private static final class Writes {
 
-        /** A delete or a put of a key; the last of its batch, perhaps the only one. */
+        /** A delete or put of a key; {@code last} marks the end of its batch, which may have only one change. */
         private record Change(int key, boolean delete, boolean last) {}
 
         private final List<Change> changes = new ArrayList<>();
         private int forced;
 
-        /** Returns the number of the first. */
+        /** Records the start of a batch and returns the index of its first change. */
         synchronized int begin(Iterable<Integer> keys, boolean delete) {
             int first = changes.size();
             for (int key : keys) {
@@ -203,8 +203,8 @@ class RunningStoreCrashTest {
         }
 
         /**
-         * Whether after so many changes or more, with no batch half done, each key had the value of the change that is
-         * given for it.
+         * Whether each key held the value of its given change at some batch boundary after at least {@code least}
+         * changes.
          */
         synchronized boolean everHeld(int[] given, int least) {
             int[] held = new int[KEYS];

@@ -90,7 +90,7 @@ public final class SimulatedModelDisk implements ModelDisk {
         directory = after;
     }
 
-    /** Closing a store whose disk is dead fails, and must give everything back all the same. */
+    /** Closing a store whose disk is dead fails, but must still release all resources. */
     private void abandon(Stave store) {
         try {
             store.close();
@@ -132,7 +132,7 @@ public final class SimulatedModelDisk implements ModelDisk {
         return copy;
     }
 
-    /** What there is of each segment when all that has expired is swept, as it may have been before the close. */
+    /** Returns per-segment statistics after a sweep, since a sweep may have run before the close. */
     private static Map<String, String> liveBytes(Stave store) {
         store.planMerge();
         return store.stats().segments().stream()

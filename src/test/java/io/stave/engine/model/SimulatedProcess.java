@@ -32,12 +32,11 @@ public final class SimulatedProcess implements StoreDirectory {
     private boolean hintsHeld;
     private String refused = "";
 
-    /** A process that sees this disk. */
     public SimulatedProcess(StoreDirectory disk) {
         this.disk = disk;
     }
 
-    /** From now on every call fails. */
+    /** Makes all further calls fail. */
     public synchronized void kill() throws IOException {
         killed = true;
         notifyAll();
@@ -47,22 +46,22 @@ public final class SimulatedProcess implements StoreDirectory {
         memory.forEach(Mapping::release);
     }
 
-    /** Has the sealer wait before it forces a segment, which is the first thing it does to one, or go on. */
+    /** Blocks or releases the sealer before its first step, the fsync of the segment. */
     synchronized void holdSealing(boolean hold) {
         sealingHeld = hold;
         notifyAll();
     }
 
     /**
-     * Has the sealer wait before it writes a hint: what it seals then is forced already, if anybody else has forced it,
-     * and locks nothing.
+     * Blocks or releases the sealer before it writes a hint. At that point it holds no lock, and the segment is synced
+     * if another thread has synced it.
      */
     public synchronized void holdHints(boolean hold) {
         hintsHeld = hold;
         notifyAll();
     }
 
-    /** No file of this name can be created. */
+    /** Makes creating a file of this name fail. */
     public synchronized void refuse(String name) {
         refused = name;
     }

@@ -40,10 +40,7 @@ final class SnapshotModel {
     private final boolean backwards;
     private final Random random;
 
-    /**
-     * What the store holds, expired values too: they are there again when the clock goes back, if nothing has swept
-     * them.
-     */
+    /** The store's values, including expired ones, which reappear if the clock goes back before they are swept. */
     private final Map<ByteBuffer, Value> values = new TreeMap<>();
 
     private final List<TrackedSnapshot> snapshots = new ArrayList<>();
@@ -56,12 +53,12 @@ final class SnapshotModel {
         this.random = new Random(seed);
     }
 
-    /** What was put, and when it expires: {@link #NEVER}, or a time. */
+    /** A value and its expiry time, or {@link #NEVER}. */
     private record Value(ModelValue held, long expiry) {}
 
     private static final long NEVER = Long.MAX_VALUE;
 
-    /** What can be seen. */
+    /** Returns the visible values. */
     private Map<ByteBuffer, ModelValue> now() {
         Map<ByteBuffer, ModelValue> visible = new TreeMap<>();
         values.forEach((key, value) -> {
@@ -72,7 +69,7 @@ final class SnapshotModel {
         return visible;
     }
 
-    /** A snapshot, what it must show, and a walk over it that is under way. */
+    /** A snapshot, its expected contents, and a scan in progress. */
     private final class TrackedSnapshot {
         final Snapshot snapshot = store.snapshot();
         final Map<ByteBuffer, ModelValue> expected = now();
@@ -165,7 +162,7 @@ final class SnapshotModel {
         return all;
     }
 
-    /** Does so many things, and says which, for the report of a failure. */
+    /** Runs random steps, and lists them if one fails. */
     void run(int steps) {
         List<String> log = new ArrayList<>();
         try {
@@ -232,7 +229,7 @@ final class SnapshotModel {
         return Keys.value(++written, length);
     }
 
-    /** Mostly soon; sometimes past already; often never. */
+    /** Returns a random expiry: usually never, otherwise soon or just past. */
     private long expiry() {
         return random.nextInt(3) > 0 ? NEVER : clock.millis() + random.nextInt(60) - 5;
     }
@@ -337,7 +334,7 @@ final class SnapshotModel {
         return "merge of " + chosen + ": " + store.merge(chosen).inputs();
     }
 
-    /** What has expired may be gone before the clock goes back; a look from long before tells. */
+    /** Expired values may have been swept before the clock goes back; a read at a very early time shows which. */
     private void forgetSwept() {
         long present = clock.millis();
         clock.set(1);

@@ -38,7 +38,7 @@ class SnapshotModelProperties {
         try (Stave store = Engine.open(directory, OPTIONS.clock(clock), true)) {
             new SnapshotModel(store, clock, true, seed).run(200);
             store.merge();
-            store.put(new byte[] {1}, new byte[0]); // in the segment that was created ahead, if there is one
+            store.put(new byte[] {1}, new byte[0]); // goes to the preallocated segment, if there is one
             long segments = directory.list().stream()
                     .filter(name -> name.endsWith(".seg"))
                     .count();

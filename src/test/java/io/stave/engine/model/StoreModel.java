@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** A store paired with a reference map. Every method applies an operation to both and compares the results. */
 public final class StoreModel {
 
-    /** What a write asks for. */
+    /** The durability that a write requests. */
     public enum Mode {
         STORE,
         SYNC,
@@ -54,9 +54,8 @@ public final class StoreModel {
         }
     }
 
-    /** Something that a crash can interrupt. */
+    /** An action that a crash can interrupt. */
     public interface Step {
-        /** Does it. */
         void run() throws IOException;
     }
 
@@ -67,7 +66,7 @@ public final class StoreModel {
     private int written;
     private boolean crashing;
 
-    /** A store on this disk, which opens it with this clock. */
+    /** Opens a store on the disk, which must use the same clock. */
     StoreModel(ModelDisk disk, TestClock clock) {
         this.disk = disk;
         this.clock = clock;
@@ -77,7 +76,7 @@ public final class StoreModel {
 
     // ---- time
 
-    /** When a put expires that lives so long: 0 for ever, less than 0 it is past. */
+    /** Returns the expiry for a lifetime: 0 means never, and a negative one is in the past. */
     private long expiry(int life) {
         return life == 0 ? 0 : clock.millis() + life;
     }
@@ -98,24 +97,20 @@ public final class StoreModel {
         history.clockWentOn();
     }
 
-    /** Sets the clock back: what had expired may be there again, or not, but nothing older is. */
+    /** Sets the clock back. Expired values may or may not reappear, but older values must not. */
     void setBack(int millis) {
         clock.advance(-millis);
         endSweeps();
         history.clockWasSetBack(contents(store));
     }
 
-    /**
-     * A sweep in the background may be anywhere, and may have looked at the clock before that was set: afterwards it
-     * has ended.
-     */
+    /** Waits out any background sweep, which may have read the clock before it was changed. */
     private void endSweeps() {
         if (disk.inBackground()) {
             store.planMerge();
         }
     }
 
-    /** Everything that has expired is swept. */
     void sweep() {
         store.planMerge();
         assertEquals(history.now().size(), store.stats().keys());
@@ -138,7 +133,9 @@ public final class StoreModel {
         answer(key, value, life, mode, () -> store.put(Keys.key(key), value, options(mode, life)));
     }
 
-    /** A put in which the next write to a file breaks off after so many bytes: it may fail, and the store lives on. */
+    /**
+     * Puts while the next file write fails after {@code bytes} bytes. The put may fail, but the store keeps running.
+     */
     void putWhileAWriteFails(int key, int length, int bytes, Mode mode) {
         if (!disk.failNextWrite(bytes)) {
             put(key, length, 0, mode);
@@ -204,7 +201,7 @@ public final class StoreModel {
         }
     }
 
-    /** Several writes that nobody waits for in between; a length below 0 is a delete. */
+    /** Issues several writes without waiting in between; a negative length means a delete. */
     void async(List<Integer> keys, int length, int life, Mode mode) {
         List<CompletableFuture<Long>> futures = new ArrayList<>();
         List<byte @Nullable []> values = new ArrayList<>();
@@ -258,8 +255,8 @@ public final class StoreModel {
     }
 
     /**
-     * Puts and deletes keys together, if the conditions on two of them hold: on the first as {@code right} says, on the
-     * last always.
+     * Applies a batch with conditions on two keys. The one on the first key holds if {@code right}; the one on the last
+     * always does.
      */
     void batch(List<Integer> keys, int length, int life, boolean right, boolean async, Mode mode) {
         List<History.Change> changes = new ArrayList<>();
@@ -308,7 +305,7 @@ public final class StoreModel {
         settled(mode);
     }
 
-    /** The batch may change as soon as the call has returned. */
+    /** The batch may be modified as soon as the call returns. */
     private BatchResult applied(Batch batch, Mode mode) {
         CompletableFuture<BatchResult> future = store.applyAsync(batch, mode.options());
         batch.clear().put(Keys.key(0), new byte[3]);
@@ -319,7 +316,7 @@ public final class StoreModel {
         long version();
     }
 
-    /** Does a write that must be applied, unless the disk crashes: then it may have been. */
+    /** Runs a write that must be applied, unless the disk crashes, in which case it may have been. */
     private void answer(int key, byte @Nullable [] value, int life, Mode mode, Call call) {
         long version;
         try {
@@ -346,7 +343,7 @@ public final class StoreModel {
                 || (mode == Mode.STORE && disk.options().durability().isSync());
     }
 
-    /** A force may have to wait for the one that the sealer has begun. */
+    /** An fsync may have to wait for one that the sealer has started. */
     private long sealingIfForced(Mode mode, Call call) {
         if (!forces(mode)) {
             return call.version();
@@ -376,7 +373,7 @@ public final class StoreModel {
         MergePlan plan = store.planMerge();
         MergeReport report = merging(store::merge);
         if (crashing) {
-            return; // What could not be sealed was not merged.
+            return; // Segments that could not be sealed were not merged.
         }
         assertTrue(report.isEmpty() || !plan.isEmpty(), () -> "planned " + plan + ", done " + report);
         merged(report);
@@ -385,8 +382,8 @@ public final class StoreModel {
     }
 
     /**
-     * What is planned after a merge are tombstones whose older records went later than they were judged; and that comes
-     * to an end.
+     * After a merge, only tombstones whose older records were dropped after they were checked may be planned again, and
+     * that must terminate.
      */
     private void endMerging() {
         for (MergePlan plan = store.planMerge(); !plan.isEmpty(); plan = store.planMerge()) {
@@ -434,7 +431,7 @@ public final class StoreModel {
         }
     }
 
-    // ---- the end of a process, and the next one
+    // ---- restarts and crashes
 
     void reopen(long seed) throws IOException {
         close();
@@ -452,7 +449,7 @@ public final class StoreModel {
         store.close();
     }
 
-    /** The process dies: nothing that was appended is lost, and recovery makes it durable. */
+    /** Kills the process: nothing appended is lost, and recovery makes it durable. */
     void kill() throws IOException {
         disk.kill(store);
         store = disk.open();
@@ -468,7 +465,9 @@ public final class StoreModel {
         recover();
     }
 
-    /** Crashes in the middle of a step, after so many operations on the disk; perhaps again in the recovery. */
+    /**
+     * Crashes in the middle of a step, after the given number of disk operations, and possibly again during recovery.
+     */
     void crashIn(Step step, int operations, long seed) throws IOException {
         if (!disk.crashAfter(operations)) {
             step.run();
@@ -487,7 +486,7 @@ public final class StoreModel {
         recover();
     }
 
-    /** Crashes, and crashes again in the recovery, after so many operations of it. */
+    /** Crashes, and crashes again after the given number of recovery operations. */
     void crashInRecovery(int operations, long seed) throws IOException {
         if (!disk.crashAfter(0)) {
             crash(seed);
@@ -497,7 +496,7 @@ public final class StoreModel {
         halfway(operations, seed);
     }
 
-    /** The process dies, and the machine crashes in the recovery of the next, after so many operations of it. */
+    /** Kills the process, then crashes the machine after the given number of recovery operations. */
     void killAndCrashInRecovery(int operations, long seed) throws IOException {
         disk.kill(store);
         if (disk.keepsWhatWasAppended()) {
@@ -546,7 +545,7 @@ public final class StoreModel {
         return store.stats().segments().stream().map(SegmentStats::id).toList();
     }
 
-    // ---- what must always hold
+    // ---- invariants
 
     void verify() {
         endSweeps();
@@ -585,7 +584,7 @@ public final class StoreModel {
         }
     }
 
-    /** A range shows the same, in both directions, with values and without, and from the middle on. */
+    /** Checks a range in both directions, with and without values, and starting from the middle. */
     static void assertInOrder(Map<Integer, ModelValue> expected, Range range) {
         TreeMap<byte[], ModelValue> inOrder = new TreeMap<>(Arrays::compareUnsigned);
         expected.forEach((key, held) -> inOrder.put(Keys.key(key), held));
@@ -619,7 +618,7 @@ public final class StoreModel {
         return held == null ? 0 : 20 + (held.expiry() == 0 ? 0 : 8) + key.length + held.value().length;
     }
 
-    /** All that a store shows. */
+    /** Returns all visible entries of a store. */
     public static Map<Integer, ModelValue> contents(StaveReader store) {
         Map<Integer, ModelValue> contents = new TreeMap<>();
         for (int i = 0; i < Keys.COUNT; i++) {

@@ -35,7 +35,7 @@ class StoreModelProperties {
         Silence.enable();
     }
 
-    /** Something done to a model, with a name for the report of a failure. */
+    /** An action on the model, named for failure reports. */
     private record ModelAction(String name, Body body) {
         interface Body {
             void on(StoreModel model) throws IOException;
@@ -142,7 +142,7 @@ class StoreModelProperties {
         return () -> moves.map(ModelAction::transformer);
     }
 
-    /** The clock goes on, mostly; and what has expired is swept. */
+    /** Actions that move the clock, usually forwards, or sweep expired keys. */
     private static Arbitrary<ModelAction> times() {
         Arbitrary<Integer> millis = Arbitraries.integers().between(1, 40);
         return Arbitraries.frequencyOf(

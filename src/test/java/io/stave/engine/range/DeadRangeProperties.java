@@ -113,7 +113,9 @@ class DeadRangeProperties {
             store.apply(batch);
         }
 
-        /** The records that the cursor knows die, and other walks find that out, but their keys stay. */
+        /**
+         * Overwrites the records that the cursor knows, so that other scans find them dead while their keys stay live.
+         */
         private void overwriteDuringWalk() {
             NavigableSet<Integer> staying = live(store);
             try (Range.Cursor<byte[]> keys = store.range(null, null).keys()) {

@@ -75,7 +75,7 @@ class RangeCostTest {
         return Codec.STRING.encode(queue + "/" + (2_000_000 + number));
     }
 
-    /** Runs two queues in turn. */
+    /** Alternates between two queues. */
     private static long medianCost(Workload workload, int segmentLength, int dead) {
         SimulatedDirectory disk = new SimulatedDirectory();
         TestClock clock = new TestClock(1000);
@@ -95,7 +95,7 @@ class RangeCostTest {
                     store.put(key, new byte[1]);
                     if (workload == Workload.READ_ONLY) {
                         store.sync();
-                        store.put(key(9, 0), new byte[1]); // tells readers what is synced
+                        store.put(key(9, 0), new byte[1]); // carries a sync marker for readers
                         reader.refresh();
                     }
                     long before = threads.getCurrentThreadAllocatedBytes();

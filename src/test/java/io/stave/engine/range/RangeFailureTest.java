@@ -41,7 +41,7 @@ class RangeFailureTest {
         return String.format("key %03d", i);
     }
 
-    /** Keys that stay, and between them others that are gone again. */
+    /** Writes live keys interleaved with deleted ones. */
     private static List<String> fill(Stave store) {
         List<String> staying = new ArrayList<>();
         for (int i = 0; i < KEYS; i++) {
@@ -66,7 +66,7 @@ class RangeFailureTest {
         return keys;
     }
 
-    /** The simulated disk turns what was released into nonsense, so whoever reads too late is found out. */
+    /** The simulated disk poisons released memory, which exposes any use after free. */
     @Test
     void liveKeysAreReturnedOnceDuringMerges() throws Exception {
         try (Stave store = Engine.open(disk, OPTIONS, false)) {
@@ -105,7 +105,7 @@ class RangeFailureTest {
         assertEquals(List.of(), disk.leaks());
     }
 
-    /** What the hint does not give the segment does; where that cannot be read either, the walk says so. */
+    /** A scan falls back from an unreadable hint to the segment, and throws if that is unreadable too. */
     @Test
     void readErrorNeverSkipsAKey() {
         int failed = 0;

@@ -108,7 +108,7 @@ class RangeProperties {
             snapshotted = visible();
         }
 
-        /** After a crash or a close, with some hints spoilt. */
+        /** Reopens after a crash or a close, with some hints corrupted. */
         private void reopen() throws IOException {
             if (random.nextBoolean()) {
                 disk = disk.afterCrash(CrashState.random(random.nextLong()));
@@ -137,7 +137,7 @@ class RangeProperties {
                     try {
                         OldHints.replace(disk, name);
                     } catch (BadHintException e) {
-                        disk.delete(name); // it was spoilt before
+                        disk.delete(name); // already corrupted
                     }
                 }
                 default -> {}
@@ -150,7 +150,7 @@ class RangeProperties {
             return visible;
         }
 
-        /** Keys of which many begin alike, and some are the beginning of others. */
+        /** Returns random keys that share prefixes; some are prefixes of others. */
         private byte[] key() {
             int number = random.nextInt(KEYS);
             byte[] key = {(byte) (number % 3 * 100), 'k', (byte) (number / 9), (byte) (number * 7), 0};

@@ -165,7 +165,7 @@ class RangeTest {
         try (Range.Cursor<byte[]> keys = store.range(null, null).keys()) {
             keys.next()[0] = (byte) 0xff;
             store.delete(bytes("d"));
-            store.merge(); // so that the rest has to be opened again
+            store.merge(); // forces the cursor to reopen the remainder
             assertArrayEquals(bytes("b"), keys.next());
             assertArrayEquals(bytes("c"), keys.next());
             assertFalse(keys.hasNext());
@@ -215,7 +215,7 @@ class RangeTest {
         }
     }
 
-    /** Readers are shown what was forced when the next write says so. */
+    /** Readers see synced data only once the next write carries its sync marker. */
     private void forceVisibly() {
         store.sync();
         put("z");

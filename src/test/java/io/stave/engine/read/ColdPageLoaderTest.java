@@ -51,7 +51,7 @@ class ColdPageLoaderTest {
     private final ColdPageLoader cold = new ColdPageLoader();
     private final List<Long> reads = new ArrayList<>();
 
-    /** A mapping that says of its pages what it is told to. */
+    /** A mapping whose page residency the test controls. */
     private static final class Pages implements Mapping {
         boolean resident = true;
         int asked;
@@ -117,7 +117,7 @@ class ColdPageLoaderTest {
         assertEquals(List.of(), disk.leaks());
     }
 
-    /** Expects that the next so many reads are looked at, and then no more than one in many. */
+    /** Asserts that the next {@code times} reads are all checked, and that only sampling follows. */
     private void assertWaryFor(int times) {
         pages.resident = true;
         pages.asked = 0;
@@ -157,7 +157,7 @@ class ColdPageLoaderTest {
         assertWaryFor(ColdPageLoader.MAX_CHECKS);
     }
 
-    /** Calm between them, a thread would meet hundreds before it found one. */
+    /** A thread that went back to sampling between them would miss hundreds for each one it found. */
     @Test
     void sparseColdRecordsAreAllDetected() {
         for (int i = 0; i < 1000; i++) {
@@ -226,7 +226,7 @@ class ColdPageLoaderTest {
                     () -> assertNotNull(store.read(key, (value, itsVersion) -> value.remaining())),
                     () -> assertTrue(store.contains(key)),
                     () -> store.delete(key, version));
-            // What a thread has met before, in other tests, decides when it looks first.
+            // The thread's history from other tests determines when it first samples.
             int opened = cold.count(FileOp.OPEN, GateDirectory::segment);
             for (int i = 0;
                     i < ColdPageLoader.SAMPLE_PERIOD && cold.count(FileOp.OPEN, GateDirectory::segment) == opened;
@@ -296,7 +296,7 @@ class ColdPageLoaderTest {
         assertTrue(loaded.get(), path);
     }
 
-    /** On a file system that gives pages back when asked to. */
+    /** Needs a file system that evicts pages on request. */
     @Test
     void onlyTheRecordsPagesEnterThePageCache(@TempDir Path path) throws Exception {
         byte[] bytes = new byte[32 << 20];

@@ -121,8 +121,8 @@ class ReadPathTest {
     }
 
     /**
-     * Overwritten, deleted, merged away, its segment's file deleted: the view stays what it was until the callback
-     * returns.
+     * The view stays valid until the callback returns, even if the record is overwritten, deleted and merged away, and
+     * its file deleted.
      */
     @Test
     void lentValueStaysValidAfterItsRecordIsReplaced() {
@@ -187,7 +187,7 @@ class ReadPathTest {
         assertTrue(slow.join());
     }
 
-    /** Readers never wait for the disk, and writers only for their own force (I11). */
+    /** Readers never wait for the disk, and writers only for their own fsync (I11). */
     @Test
     void manifestInstallDoesNotBlockReads() throws Exception {
         store.put(KEY, VALUE);
@@ -203,7 +203,7 @@ class ReadPathTest {
         rolling.join();
         store.put(KEY, VALUE);
         SegmentStats first = store.stats().segments().get(0);
-        // Or the seal would arrive in the merge's place.
+        // Otherwise the gate would catch the seal instead of the merge.
         Background.await(() -> store.stats().segments().get(0).state() == SegmentStats.State.SEALED);
         gate = directory.hold(FileOp.RENAME, "MANIFEST.tmp"::equals);
         Background<Boolean> merge = Background.start(() -> store.merge(List.of(first.id())));
@@ -312,7 +312,7 @@ class ReadPathTest {
         assertEquals(0, store.stats().lastVersion());
     }
 
-    /** The mapping goes when he has left. */
+    /** The old mapping is released when the reader leaves. */
     @Test
     void readerKeepsTheOldMappingAfterARemap() throws Exception {
         close();
@@ -334,7 +334,7 @@ class ReadPathTest {
         Background.await(() -> directory.count(FileOp.RELEASE, segment::equals) > 0);
     }
 
-    /** Every get finds its value while the segment under it is mapped anew, sealed, merged and deleted, without end. */
+    /** Every get finds its value while segments are continuously remapped, sealed, merged and deleted. */
     @Test
     void readersFindEverythingDuringRollsRemapsAndMerges() throws Exception {
         store.close();

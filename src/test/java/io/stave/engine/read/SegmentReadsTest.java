@@ -50,7 +50,7 @@ class SegmentReadsTest {
         return ("key " + i).getBytes(UTF_8);
     }
 
-    /** Through a map, or through a channel. */
+    /** Counts reads through mappings and channels. */
     private int reads() {
         return directory.count(FileOp.TOUCH, GateDirectory::segment)
                 + directory.count(FileOp.LEND, GateDirectory::segment)
@@ -116,7 +116,7 @@ class SegmentReadsTest {
         assertEquals(4, reads(), "verified, then lent");
     }
 
-    /** A version lies in the record only. */
+    /** The version is stored only in the record. */
     @Test
     void versionConditionReadsOneRecord() {
         assertTrue(store.compareAndSet(key(1), 2, new byte[1]) > 0);

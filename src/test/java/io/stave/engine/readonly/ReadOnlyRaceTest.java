@@ -97,7 +97,7 @@ class ReadOnlyRaceTest {
         }
     }
 
-    /** Once, before the first segment is opened. */
+    /** Runs the action once, before the first segment is opened. */
     private void meanwhile(Runnable body) {
         AtomicBoolean done = new AtomicBoolean();
         files.rule((act, name, position, length) -> {
@@ -132,7 +132,7 @@ class ReadOnlyRaceTest {
         assertEquals(0, files.mappings());
     }
 
-    /** What is mapped needs its name no more: everything else may go while the keydir is being loaded. */
+    /** A mapped file no longer needs its name, so files may be deleted while the keydir loads. */
     @Test
     void openIsUnaffectedByMergeAfterSegmentsAreMapped() {
         write(0, 50);
@@ -151,7 +151,7 @@ class ReadOnlyRaceTest {
         }
     }
 
-    /** The files go when the writer's own readers have left, which its background finds out. */
+    /** The writer deletes the files in the background, once its own readers have left. */
     private boolean whatWasMergedIsGone() {
         try (Stream<Path> found = Files.list(path)) {
             long hints = found.filter(file -> file.toString().endsWith(".hint")).count();
@@ -208,9 +208,7 @@ class ReadOnlyRaceTest {
         assertEquals(1000, e.offset());
     }
 
-    /**
-     * With its hint a damaged record concerns its key alone, as for a writer; without it the segment has to be scanned.
-     */
+    /** With a hint, a damaged record affects only its key, as in a writer; without one, the segment must be scanned. */
     @Test
     void bitFlipInSealedSegmentIsCorruption() throws IOException {
         write(0, Keys.COUNT);
@@ -293,16 +291,16 @@ class ReadOnlyRaceTest {
         assertEquals(0, files.mappings());
     }
 
-    /** The overlay shows all of the growth; the keydir could not take it, and is loaded afresh by the next refresh. */
+    /** The overlay exposes all new keys. The keydir could not grow, and the next refresh reloads it. */
     @Test
     void refreshWithoutMemoryIsVisibleAndCompletedLater() {
         markSynced();
         markSynced();
         try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
             for (int i = 0; i < 80; i++) {
-                writer.put(("known" + i).getBytes(), new byte[4]); // in the segment that was, which is not read again
+                writer.put(("known" + i).getBytes(), new byte[4]); // in an old segment, which is not reread
             }
-            Batch batch = new Batch(); // below some 40,000 keys all tables are on the heap
+            Batch batch = new Batch(); // below about 40,000 keys, all tables are on the heap
             for (int i = 0; i < 60_000; i++) {
                 batch.put(("many" + i).getBytes(), new byte[4]);
             }
@@ -372,7 +370,7 @@ class ReadOnlyRaceTest {
         assertEquals(0, files.mappings());
     }
 
-    /** What is lent stays readable though a refresh gives the mapping up. */
+    /** A lent value stays readable although a refresh drops its mapping. */
     @Test
     void lentValueStaysValidAcrossARefresh() {
         write(0, 50);
@@ -393,10 +391,10 @@ class ReadOnlyRaceTest {
     }
 
     /**
-     * The writer counts first one key up and then another, and merges now and then. At any moment of the store the
-     * first is as large as the second, or one larger. So whoever reads the second, then the first, finds no smaller
-     * number; and the other way round none that is smaller by more than one. Half of a refresh would be noticed: it
-     * spans many counts.
+     * The writer increments one key and then another, and merges occasionally, so the first is always equal to the
+     * second or one larger. Reading the second and then the first must never yield a smaller number, and the reverse
+     * order must never yield one smaller by more than one. A refresh spans many increments, so a partial one would be
+     * detected.
      */
     @Tag("proof")
     @Test
@@ -424,8 +422,8 @@ class ReadOnlyRaceTest {
                 if (round % 7 == 0) {
                     writer.merge();
                 }
-                markSynced(); // forces all
-                markSynced(); // and says so
+                markSynced(); // syncs everything
+                markSynced(); // carries the sync marker
                 assertTrue(reader.refresh());
             }
             assertEquals(rounds * 40 + 1, number(reader, second));

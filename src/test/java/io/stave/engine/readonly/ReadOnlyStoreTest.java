@@ -62,7 +62,7 @@ class ReadOnlyStoreTest {
 
     private Stave writer;
 
-    /** Inline it is never idle: what no sync marker covers stays so until the test writes more. */
+    /** An inline writer never goes idle, so its last writes get no sync marker until the test writes more. */
     @BeforeEach
     void openWriter() throws IOException {
         writer = Engine.open(RealDirectory.create(path), OPTIONS, true);
@@ -81,7 +81,7 @@ class ReadOnlyStoreTest {
         writer.put(key(key), value.getBytes());
     }
 
-    /** The write that follows carries the proof that those before were forced. */
+    /** This write carries the sync marker for the earlier ones. */
     private void markSynced() {
         writer.put(key("certify"), new byte[8]);
     }
@@ -95,7 +95,7 @@ class ReadOnlyStoreTest {
         return value == null ? null : new String(value);
     }
 
-    // ---- what it shows
+    // ---- visibility
 
     @Test
     void seesDataSyncedBeforeTheOpen() {
@@ -133,7 +133,7 @@ class ReadOnlyStoreTest {
         }
     }
 
-    /** Each waits for the timer of an idle store. */
+    /** Each mode has to wait for the idle timer. */
     static List<String> modes() {
         return TestDepth.some(List.of("OS", "INTERVAL", "SYNC"), 3);
     }
@@ -207,15 +207,15 @@ class ReadOnlyStoreTest {
         }
     }
 
-    /** The merge drops the old record for the sake of the new one, which no sync marker vouches for yet. */
+    /** The merge drops the old record in favour of the new one, which no sync marker covers yet. */
     @Test
     void keyWhoseOldRecordWasMergedAwayIsNotMissing() {
         put("k", "old");
         fill();
         put("x", "1");
-        writer.put(key("k"), key("new")); // the last group: forced, not synced
+        writer.put(key("k"), key("new")); // the last group: fsynced, but without a sync marker
         while (writer.stats().segments().get(0).state() != SegmentStats.State.SEALED) {
-            Thread.onSpinWait(); // else the merge rolls
+            Thread.onSpinWait(); // otherwise the merge rolls
         }
         writer.merge(List.of(1L));
         assertEquals(SegmentStats.State.ACTIVE, writer.stats().segments().get(0).state(), "which holds the new one");
@@ -225,8 +225,8 @@ class ReadOnlyStoreTest {
     }
 
     /**
-     * What was merged was written since the last look, so all segments that were known are still there; the copy comes
-     * last in the list.
+     * The merged records were written after the last refresh, so all known segments still exist, and the copy is listed
+     * last.
      */
     @Test
     void copyOfAnOlderRecordDoesNotHideTheNewerOne() {
@@ -238,7 +238,7 @@ class ReadOnlyStoreTest {
             fill();
             put("y", "1");
             while (writer.stats().segments().get(1).state() != SegmentStats.State.SEALED) {
-                Thread.onSpinWait(); // else the merge rolls
+                Thread.onSpinWait(); // otherwise the merge rolls
             }
             assertEquals(List.of(2L), writer.merge(List.of(2L)).inputs());
             put("k", "new");
@@ -250,9 +250,9 @@ class ReadOnlyStoreTest {
         }
     }
 
-    // ---- what it leaves alone
+    // ---- no side effects
 
-    /** In a copy of what the writer has left so far, so that what changes there only the reader can have changed. */
+    /** Uses a copy of the writer's files, so that any change must come from the reader. */
     @Test
     void writesNothing() throws IOException {
         for (int i = 0; i < 200; i++) {
@@ -272,7 +272,7 @@ class ReadOnlyStoreTest {
         assertEquals(before, listing(copy));
     }
 
-    /** Only the newest segment is still open. */
+    /** Waits until all segments but the newest are sealed. */
     private void awaitSeals() {
         List<SegmentStats> segments;
         do {
@@ -284,7 +284,7 @@ class ReadOnlyStoreTest {
                 > 1);
     }
 
-    /** Names, lengths, times and contents. */
+    /** Returns the names, lengths, modification times and contents of the files. */
     private static Map<String, String> listing(Path directory) throws IOException {
         Map<String, String> listing = new TreeMap<>();
         listing.put(".", Files.getLastModifiedTime(directory).toString());
@@ -362,7 +362,7 @@ class ReadOnlyStoreTest {
         Path copy = Files.createDirectory(path.resolve(name));
         try (Stream<Path> files = Files.list(path)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
-                // The last two come and go while a writer is there.
+                // A running writer creates and deletes the last two at any time.
                 if (!file.endsWith("LOCK")
                         && !file.endsWith("STATS")
                         && !file.toString().endsWith(".tmp")) {
@@ -382,7 +382,7 @@ class ReadOnlyStoreTest {
         Files.delete(directory);
     }
 
-    // ---- how it moves on
+    // ---- refresh
 
     @Test
     void refreshFollowsAppendsAndDeletes() {
@@ -484,7 +484,7 @@ class ReadOnlyStoreTest {
         }
     }
 
-    // ---- figures, and the end
+    // ---- statistics and close
 
     @Test
     void statsMatchTheVisibleState() {
@@ -501,7 +501,7 @@ class ReadOnlyStoreTest {
                     reader.refresh();
                 }
             }
-            writer.close(); // now all of it can be shown
+            writer.close(); // makes everything visible
             assertTrue(reader.refresh());
             try (ReadOnlyStave fresh = Stave.openReadOnly(path)) {
                 Stats grown = reader.stats();

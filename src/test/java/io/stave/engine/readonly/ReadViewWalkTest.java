@@ -101,7 +101,7 @@ class ReadViewWalkTest {
                 }
             });
         }
-        // The put of b is not the newest of its key, so the hint does not know it.
+        // The put of b is superseded, so it is not in the hint.
         assertEquals("a DEAD", seen.get(0));
         assertTrue(seen.get(1).startsWith("damage of "), seen.toString());
         assertEquals(List.of("b TOMBSTONE", "c " + Fate.LIVE), seen.subList(2, seen.size()));

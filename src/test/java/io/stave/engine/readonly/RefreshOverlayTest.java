@@ -71,7 +71,7 @@ class RefreshOverlayTest {
         assertEquals(expected, shown);
     }
 
-    /** Before it is copied, while it is, and after it was taken away, readers find the same. */
+    /** Readers see the same before, during and after the copy to the keydir. */
     @Test
     void applyingToTheKeydirIsInvisibleToReaders() {
         SimulatedDirectory directory = new SimulatedDirectory();

@@ -73,7 +73,7 @@ public final class FingerprintCollisions {
         return open();
     }
 
-    /** The files as they are; the directory is closed with the store. */
+    /** Copies the directory, which was closed with the store. */
     private void again() {
         directory = directory.afterCrash(CrashState.everything());
     }
@@ -125,7 +125,7 @@ public final class FingerprintCollisions {
         }
     }
 
-    /** As releases did that knew no others. */
+    /** Builds hints like older releases, which identified keys by fingerprint only. */
     private void makeHintsByFingerprints() throws IOException, BadHintException {
         again();
         Manifest manifest = ManifestFile.read(directory);

@@ -19,10 +19,7 @@ import org.objectweb.asm.Opcodes;
 @NeedsChronicle
 class FingerprintCollisionsTest {
 
-    /**
-     * Nobody can find two such keys, so the classes of the store are loaded once more, with a hash that is the same for
-     * all.
-     */
+    /** Real collisions are infeasible to find, so this reloads the store's classes with a constant hash. */
     private static final class OneFingerprint extends ClassLoader {
         OneFingerprint() {
             super(FingerprintCollisionsTest.class.getClassLoader());
@@ -49,7 +46,7 @@ class FingerprintCollisionsTest {
             }
         }
 
-        /** Has each {@code hash} return at once: a fingerprint is what it was before, zeros. */
+        /** Makes each {@code hash} method return immediately, leaving the fingerprint zero. */
         private static byte[] withoutHash(byte[] original) {
             ClassWriter writer = new ClassWriter(0);
             new ClassReader(original)

@@ -331,7 +331,7 @@ class KeydirLoadTest {
         }
     }
 
-    /** Writes during the load must leave the same counters as a load of everything during the open. */
+    /** Writes during a background load must leave the same counters as an eager load. */
     private void assertExactStatistics(Stave store) {
         store.sync();
         Stats stats = store.stats();

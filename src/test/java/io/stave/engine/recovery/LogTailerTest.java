@@ -40,7 +40,9 @@ class LogTailerTest {
     private final List<UnsealedSegment> tails = new ArrayList<>();
     private Manifest manifest = new Manifest(LogFile.STORE, new StoreSecret(1, 2), 1, 1000, 1000, List.of(), List.of());
 
-    /** The segments as they are found now; those known before are found again. */
+    /**
+     * Saves the files and returns the synced end that the tailer finds for each, reusing the segments it already knows.
+     */
     private long[] ends(LogFile... files) throws IOException {
         return ends(false, files);
     }
@@ -130,7 +132,7 @@ class LogTailerTest {
         assertArrayEquals(new long[] {first.end(), NOTHING, NOTHING}, ends(first, empty, third));
     }
 
-    /** It says that the segments before are forced, and that is true; the link in front of it was not. */
+    /** The marker correctly says that the earlier segments are synced, although the link before it was not. */
     @Test
     void headerOnlySyncMarkerIsValidWithoutTheLink() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
@@ -141,7 +143,7 @@ class LogTailerTest {
         assertThrows(CorruptionException.class, () -> ends(true, first, second, third));
     }
 
-    /** What a later segment marks as synced would be shown with a hole before it. */
+    /** Otherwise data that a later segment marks as synced would be exposed after a gap. */
     @Test
     void nonEmptySegmentWithoutSuccessorLinkIsCorruption() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
@@ -150,7 +152,7 @@ class LogTailerTest {
         assertEquals(second.name(), e.file());
     }
 
-    /** A sync marker that was found stays found, though nobody looks at it again. */
+    /** A sync marker stays in effect although it is not read again. */
     @Test
     void syncedEndNeverMovesBack() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
@@ -186,7 +188,7 @@ class LogTailerTest {
         file.put(2, "b", "a value that is long enough").damage(torn + 30);
         assertArrayEquals(new long[] {synced}, ends(file.raw(200, 0)));
         assertArrayEquals(new long[] {synced}, ends(true, file));
-        file.damage(torn + 30); // now it is there whole
+        file.damage(torn + 30); // restores the record
         assertArrayEquals(new long[] {synced}, ends(file));
         LogFile whole = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "a value that is long enough");
         int both = whole.end();
@@ -194,7 +196,7 @@ class LogTailerTest {
         assertEquals(List.of(1L, 2L), replay(0, both));
     }
 
-    /** An append that failed is undone, and others take its place: at other offsets. */
+    /** A failed append is undone, and the records that replace it have different offsets. */
     @Test
     void scanRestartsAfterAnUndoneAppend() throws IOException {
         LogFile before = new LogFile(1, 1)
@@ -260,7 +262,7 @@ class LogTailerTest {
         assertThrows(NoSuchFileException.class, () -> log.ends(tails, manifest, false));
     }
 
-    /** The records of a segment that was sealed meanwhile are read on from where they were shown. */
+    /** A segment that was sealed in the meantime is read from where the tailer left off. */
     @Test
     void sealedSegmentIsReadToItsLength() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");

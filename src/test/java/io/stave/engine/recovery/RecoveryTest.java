@@ -71,7 +71,7 @@ class RecoveryTest {
     }
 
     /**
-     * By hand: a log of three segments, torn in the second, a sealed segment before it, strays, and a hint that is no
+     * Builds a store with a sealed segment, a log of three segments torn in the second, orphaned files and an invalid
      * hint.
      */
     private static SimulatedDirectory torn() throws IOException {
@@ -145,16 +145,14 @@ class RecoveryTest {
                 directory.afterCrash(CrashState.everything()).list());
     }
 
-    /**
-     * Whether an unfinished MANIFEST is among the strays depends on whether one is written before they are looked for.
-     */
+    /** Whether an unfinished MANIFEST counts as an orphan depends on whether a new one is written first. */
     private static Set<String> withoutManifest(List<String> names) {
         Set<String> set = new TreeSet<>(names);
         set.remove("MANIFEST.tmp");
         return set;
     }
 
-    /** The process was killed before it forced the log, and the power fails after the next has begun. */
+    /** The process is killed before it syncs the log, and the power fails after the next process has started. */
     @Test
     void logIsSyncedBeforeItIsListedAsSealed() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
@@ -242,7 +240,7 @@ class RecoveryTest {
         assertEquals(200, e.offset());
     }
 
-    /** A file out of a backup: every record in it verifies, and it is as long as it should be. */
+    /** Simulates a file from a backup, with valid records and the right length. */
     @Test
     void sealedSegmentWithWrongDigestIsRejected() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
@@ -333,7 +331,7 @@ class RecoveryTest {
         last.values().forEach(step -> assertEquals(step.total, step.done));
     }
 
-    /** I3: what was reserved and lost is never issued again, neither sequences nor segment ids. */
+    /** I3: sequences and segment ids that were reserved and lost are never issued again. */
     @Test
     void versionsAndSegmentIdsAreNeverReused() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();

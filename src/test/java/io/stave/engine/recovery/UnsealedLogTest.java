@@ -125,7 +125,7 @@ class UnsealedLogTest {
         assertEquals(List.of(), log.behindCut());
     }
 
-    /** Bytes reach the disk in any order: what lies behind a link that did not has no place in the log. */
+    /** Writes reach the disk in any order, so records after a lost link are not part of the log. */
     @Test
     void logEndsBeforeASegmentWhoseLinkIsLost() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
@@ -152,7 +152,7 @@ class UnsealedLogTest {
         assertEquals(SegmentHeader.LENGTH, e.offset());
     }
 
-    /** Its first append had failed, and it was to be dropped: nobody has forced its link. */
+    /** Its first append failed and it was about to be dropped, so its link was never synced. */
     @Test
     void emptySegmentIsSkipped() throws IOException {
         for (boolean linked : new boolean[] {true, false}) {
@@ -171,7 +171,8 @@ class UnsealedLogTest {
     }
 
     /**
-     * The end of the first segment was never written, and zeros look like a legal end: only the successor knows better.
+     * The first segment's tail was never written, and zeros look like a valid end. Only the successor's link reveals
+     * the loss.
      */
     @Test
     void segmentShorterThanItsSuccessorsLinkIsTorn() throws IOException {
@@ -213,7 +214,7 @@ class UnsealedLogTest {
         int forced = file.end();
         file.syncMarker().put(2, "torn", "2");
         file.damage(file.end() - 1);
-        // The next append came before the force: it repeats what is synced already.
+        // The next append preceded the fsync, so its marker repeats the earlier synced position.
         file.syncMarker(forced).put(3, "c", "3");
         walk(file);
         assertEquals(1, log.cuts().size());
@@ -221,7 +222,7 @@ class UnsealedLogTest {
         assertEquals(1, keys());
     }
 
-    /** The record was appended while the force was running, and the sync marker for that force behind it. */
+    /** The record was appended during an fsync, and that fsync's marker after it. */
     @Test
     void syncMarkerEndingAtTheTearDoesNotCoverIt() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
@@ -234,7 +235,7 @@ class UnsealedLogTest {
         assertEquals(1, keys());
     }
 
-    /** The MANIFEST of a merge says how far the log was forced, for no sync marker may say so yet. */
+    /** A merge records the synced length in the MANIFEST, since no sync marker may cover it yet. */
     @Test
     void tearWithinManifestSyncedLengthIsCorruption() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");

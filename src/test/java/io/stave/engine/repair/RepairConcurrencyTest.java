@@ -49,7 +49,7 @@ class RepairConcurrencyTest {
         writer.put(("key-" + key).getBytes(), new byte[300]);
     }
 
-    /** Before each time that a segment is opened or read, something happens to the store. */
+    /** Runs an action before each open or read of a segment. */
     private AtomicInteger meanwhile(FileOp when, Runnable what) {
         AtomicInteger times = new AtomicInteger();
         files.rule((act, name, position, length) -> {
@@ -70,8 +70,7 @@ class RepairConcurrencyTest {
     }
 
     /**
-     * At the first look the damaged segment is not sealed, and at the end of it is listed as sealed: that does not make
-     * it sound.
+     * The damaged segment is unsealed when the check starts and sealed when it ends, which must not hide the damage.
      */
     @Test
     void corruptionIsFoundInConcurrentlySealedSegment() throws IOException {
@@ -103,7 +102,7 @@ class RepairConcurrencyTest {
         open(1 << 20);
         AtomicInteger times = meanwhile(FileOp.READ, () -> {
             put(7);
-            put(8); // and with it what marks as synced the one before
+            put(8); // carries the sync marker for the previous write
         });
         assertEquals(List.of(), Repair.plan(files).damages());
         assertEquals(1, writer.stats().segments().size(), "nothing was rolled, or the segment would be another one");

@@ -56,7 +56,7 @@ class RepairLogTest {
         }
     }
 
-    /** The keys that a store shows when it is opened. */
+    /** Opens the store and returns its keys. */
     private static String keys(Path store) {
         TreeSet<String> keys = new TreeSet<>();
         try (Stave open = Stave.open(store, MANUAL);
@@ -67,7 +67,7 @@ class RepairLogTest {
         return String.join(" ", keys);
     }
 
-    /** Repairs a store that does not open, and returns the keys that are left. */
+    /** Repairs a store that fails to open, and returns the remaining keys. */
     private static String repaired(Path store) throws IOException {
         assertThrows(CorruptionException.class, () -> Stave.open(store, MANUAL).close());
         RepairPlan dry = Repair.plan(store);
@@ -126,7 +126,7 @@ class RepairLogTest {
         }
     }
 
-    /** Zeros where the successor says there were records: a hole that looks like a legal end. */
+    /** Zeros where the successor's link says there were records: a hole that looks like a valid end. */
     @Test
     void recordsAfterAHoleAreNotResurrected() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
@@ -152,7 +152,7 @@ class RepairLogTest {
         assertEquals("a c e f", repaired(store(first, second, third)));
     }
 
-    /** As good as a sync marker: the MANIFEST says how far a segment was forced. */
+    /** The synced length in the MANIFEST is equivalent to a sync marker. */
     @Test
     void recordsWithinManifestSyncedLengthAreKept() throws IOException {
         LogFile log = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
@@ -165,7 +165,7 @@ class RepairLogTest {
         assertEquals("a c", repaired(store));
     }
 
-    /** A header says where the segment before ended; without it only the sequences do. */
+    /** A header records where the previous segment ended; without it, only the sequences show that. */
     @Test
     void segmentWithCorruptHeaderContinuesItsPredecessor() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
@@ -175,8 +175,8 @@ class RepairLogTest {
     }
 
     /**
-     * The link to such a segment is damaged, and the writer puts zeros behind it: they are no part of the last record,
-     * unless they are.
+     * The link that gives the segment's length is damaged, so the writer's zero fill must be told apart from the last
+     * record's own zeros.
      */
     @Test
     void lastRecordEndingInZerosIsKeptIfLengthIsUnknown() throws IOException {

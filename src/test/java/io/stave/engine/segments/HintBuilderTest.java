@@ -78,7 +78,7 @@ class HintBuilderTest {
                 entries(build(file)));
     }
 
-    /** In the output of a merge records lie in any order. */
+    /** A merge output holds records in any order. */
     @Test
     void orderInTheFileDoesNotMatter() throws IOException, BadHintException {
         LogFile file = new LogFile(1, 0)
@@ -126,7 +126,7 @@ class HintBuilderTest {
         return fingerprint.high;
     }
 
-    /** So many keys that tables lie outside the heap, and grow there where they were expected to be small. */
+    /** Enough keys for off-heap tables, which must grow if the estimate was too low. */
     @Test
     void expectedRecordCountDoesNotAffectTheHint() throws IOException, BadHintException {
         int keys = 50_000;
@@ -147,7 +147,7 @@ class HintBuilderTest {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /** Nobody knows how many of the records are of one key, and an estimate may be wrong in both directions. */
+    /** The number of distinct keys is unknown, and an estimate may be too high or too low. */
     @Test
     void memoryIsBoundedForAnyExpectedCount() throws IOException, BadHintException {
         int keys = 100_000;
@@ -179,9 +179,7 @@ class HintBuilderTest {
         assertArrayEquals(expected, directory.content(HintFile.name(1)));
     }
 
-    /**
-     * What is noted is nobody's estimate: it is taken if it is all there is, and then the segment is not even opened.
-     */
+    /** A complete buffer is exact, so the hint is built without opening the segment. */
     @Test
     void bufferedEntriesYieldSameHintWithoutAScan() throws IOException, BadHintException {
         Random random = new Random(9);
@@ -214,9 +212,7 @@ class HintBuilderTest {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /**
-     * The log's notes say which records are superseded. Where they had to be given up, nothing that they say counts.
-     */
+    /** The buffer tracks which records are superseded. Once it is discarded, that information must be ignored. */
     @Test
     void discardedBufferDoesNotAffectSupersededRecords() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
@@ -239,10 +235,7 @@ class HintBuilderTest {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /**
-     * The keydir does not know a key that had expired, and was taken out, when it is put again; nor one that was
-     * deleted.
-     */
+    /** A key that was swept or deleted is not in the keydir when it is put again. */
     @Test
     void keysPossiblyRemovedFromKeydirAreDeduplicated() throws IOException, BadHintException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
@@ -260,7 +253,6 @@ class HintBuilderTest {
         }
     }
 
-    /** Nor do notes for which there was no memory: of what is superseded this time. */
     @Test
     void bufferIsDiscardedIfSupersedeCannotAllocate() {
         HintBuffer notes = new HintBuffer(directory);
@@ -280,7 +272,7 @@ class HintBuilderTest {
     void bufferIsDiscardedAboveItsMemoryLimit() {
         HintBuffer notes = new HintBuffer(directory);
         String key = "k".repeat(60_000);
-        int fit = 2 * HintBuffer.MAX_BYTES / (128 << 10); // two of them in each piece
+        int fit = 2 * HintBuffer.MAX_BYTES / (128 << 10); // two per chunk
         for (int i = 1; i <= fit; i++) {
             note(notes, 1, i, 64, 60_020, key);
         }
@@ -307,7 +299,7 @@ class HintBuilderTest {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /** It would stop the store, for the record was appended already. */
+    /** Propagating the error would stop the store, since the record is already appended. */
     @Test
     void bufferIsDiscardedOnOutOfMemoryError() {
         GateDirectory full = new GateDirectory(directory);
@@ -343,7 +335,7 @@ class HintBuilderTest {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /** Each of its records verifies, and they are not those that were sealed. */
+    /** Its records are all valid, but are not the ones that were sealed. */
     @Test
     void segmentWithWrongDigestGetsNoHint() {
         ListedSegment sealed =

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class LiveBlobsTest {
 
-    /** Otherwise each later write would look for a blob that it might replace. */
+    /** Otherwise every later write would check whether it replaces a blob. */
     @Test
     void blobIsFreedIfKeyIsDeletedDuringAMerge() {
         LiveBlobs blobs = new LiveBlobs();

@@ -128,11 +128,11 @@ class ManifestEditorTest {
         assertEquals(List.of(), onDisk().segments());
     }
 
-    /** Else whoever reads beside would miss what has superseded a record that a merge left out. */
+    /** Otherwise a read-only store would miss the write that superseded a record dropped by the merge. */
     @Test
     void mergeRecordsSyncedLengthOfUnsealedSegments() throws IOException {
         while (manifestEditor.newFileId() < 4) {
-            // an id is listed after it was given out
+            // an id must be allocated before it is listed
         }
         manifestEditor.seal(ListedSegment.sealed(LogFile.STORE, 1, 500, 42, 1, 20));
         manifestEditor.addActive(2, 21);
@@ -178,7 +178,7 @@ class ManifestEditorTest {
         assertFalse(health.failed());
     }
 
-    /** Unlike assertThrows, which lets an OutOfMemoryError end the whole run. */
+    /** Unlike assertThrows, this does not let an OutOfMemoryError abort the whole run. */
     private static Throwable thrown(Runnable action) {
         try {
             action.run();
@@ -189,8 +189,8 @@ class ManifestEditorTest {
     }
 
     /**
-     * The new MANIFEST has its name, and the catalog has not heard of it: the next one would be made from the old, and
-     * take back what it says.
+     * The new MANIFEST is installed but the editor has not recorded it, so the next edit would build on the old one and
+     * revert it.
      */
     @Test
     void outOfMemoryAfterRenameStopsStoreAndLaterEdits() throws IOException {
@@ -214,7 +214,7 @@ class ManifestEditorTest {
         assertEquals(listed, ManifestFile.read(directory).segments());
     }
 
-    /** Nobody knows then which MANIFEST a crash leaves, and no file that either of them lists may go. */
+    /** A crash could then leave either MANIFEST, so no file that either lists may be deleted. */
     @Test
     void editWithUncertainOutcomeStopsTheStore() {
         for (Fault fault : List.of(

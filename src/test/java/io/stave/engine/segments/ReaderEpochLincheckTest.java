@@ -22,7 +22,7 @@ public class ReaderEpochLincheckTest {
     private final ReaderEpoch epoch = new ReaderEpoch();
     private final AtomicReference<Resource> current = new AtomicReference<>(new Resource());
 
-    /** Whether what a reader holds is still there at the end of its read. */
+    /** Returns whether the resource is still unfreed at the end of the read. */
     @Operation
     public boolean read() {
         int slot = epoch.enter();
@@ -44,18 +44,18 @@ public class ReaderEpochLincheckTest {
         epoch.reclaim();
     }
 
-    /** What the operations mean. */
+    /** The sequential specification. */
     public static class Model {
         public boolean read() {
             return true;
         }
 
         public void replace() {
-            // Nobody sees it.
+            // No observable effect.
         }
 
         public void reclaim() {
-            // Nobody sees it.
+            // No observable effect.
         }
     }
 
@@ -72,7 +72,7 @@ public class ReaderEpochLincheckTest {
                 .check(ReaderEpochLincheckTest.class);
     }
 
-    /** The model checker assumes sequential consistency, the processor does not. */
+    /** The model checker assumes sequential consistency, which real processors do not provide. */
     @Test
     void noUseAfterFreeUnderStress() {
         TimedStress.check(

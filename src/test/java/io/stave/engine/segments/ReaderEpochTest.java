@@ -64,7 +64,7 @@ class ReaderEpochTest {
     void laterReadersDoNotDelayReclamation() {
         epoch.retire(freed::incrementAndGet);
         for (int i = 0; i < 5 && freed.get() == 0; i++) {
-            // There is always one inside, each time another.
+            // The readers overlap, so one is always inside the epoch.
             int slot = epoch.enter();
             epoch.reclaim();
             int next = epoch.enter();
@@ -111,7 +111,7 @@ class ReaderEpochTest {
         assertEquals(List.of(0, 1, 2, 3, 4), order);
     }
 
-    /** A thing that says whether it was freed: what a reader holds never is. */
+    /** Records whether it was freed, which must never happen while a reader holds it. */
     private static final class Resource {
         volatile boolean freed;
     }

@@ -46,7 +46,7 @@ class ReclaimerTest {
         assertEquals(1, freed.get());
     }
 
-    /** A merge waits here, and whoever closes the store waits for the merge. */
+    /** A merge waits here, and close waits for the merge. */
     @Test
     @ExtendWith(QuietLog.class)
     void waiterIsWokenEvenIfFreeingFails() throws Exception {
@@ -63,7 +63,7 @@ class ReclaimerTest {
         reclaimer.close();
     }
 
-    /** What is freed after it has closed, the mappings of all segments, was never retired one by one. */
+    /** The segment mappings are freed after close without being retired individually. */
     @Test
     void closeWaitsForReadersEvenIfNothingWasRetired() throws InterruptedException {
         Reclaimer reclaimer = reclaimer(false);
@@ -84,7 +84,7 @@ class ReclaimerTest {
         closing.join();
     }
 
-    /** An error of the platform may strike a thread between its read and its leave. */
+    /** A JVM error may hit a thread between its read and its exit from the epoch. */
     @Test
     void closeTimesOutOnStuckReaderWithoutFreeing() {
         Reclaimer reclaimer = new Reclaimer(epoch, new BackgroundErrorHandler(), false, 1_000_000);

@@ -51,7 +51,7 @@ class StoreLockTest {
             String message = String.valueOf(e.getMessage());
             assertTrue(message.contains(path.toString()), message);
             assertTrue(message.contains(String.valueOf(ProcessHandle.current().pid())), message);
-            // The one who has it does not notice.
+            // The owner is unaffected.
             store.put(new byte[] {1}, new byte[] {2});
         }
         Stave.open(path, Options.defaults()).close();
@@ -68,9 +68,7 @@ class StoreLockTest {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /**
-     * Nobody has it, or one who has not installed a MANIFEST of his own yet: so it is certain that nothing is appended.
-     */
+    /** If the lock is free, or its holder has not installed its own MANIFEST yet, nothing can be appending. */
     @Test
     void logIsAbandonedUntilASuccessorHasInstalledAManifest() throws IOException {
         Manifest left = Manifest.first(new StoreId(1, 2), new StoreSecret(3, 4));
@@ -124,7 +122,7 @@ class StoreLockTest {
         }
     }
 
-    /** Then LOCK was deleted, or closed by other code in that process. */
+    /** This happens if LOCK was deleted, or closed by other code in that process. */
     @Test
     void liveOwnerProcessBlocksOpenEvenIfLockIsFree(@TempDir Path path) throws Exception {
         Process writer = new ProcessBuilder("cat").start();
@@ -141,7 +139,7 @@ class StoreLockTest {
             }
             Path copy = Files.createDirectory(path.resolve("copy"));
             Files.writeString(copy.resolve("OWNER"), owner);
-            Stave.open(copy).close(); // nobody has that one
+            Stave.open(copy).close(); // the copy has no owner
             writer.getOutputStream().close();
             assertEquals(0, writer.waitFor());
             assertTrue(StoreLock.isAbandoned(real, manifest, true));
@@ -151,7 +149,7 @@ class StoreLockTest {
         }
     }
 
-    /** On a busy machine that takes him a while, and meanwhile a reader must not show less than recovery finds. */
+    /** That can take a while on a busy machine, and meanwhile a reader must not show less than recovery finds. */
     @Test
     void readerWaitsUntilNewWriterHasWrittenOwnerFile() throws IOException {
         Manifest manifest = Manifest.first(new StoreId(1, 2), new StoreSecret(3, 4));
@@ -173,14 +171,14 @@ class StoreLockTest {
         }
     }
 
-    /** A container may have nobody who asks for the exit codes of killed processes. */
+    /** A container may have no process that reaps killed children. */
     @Test
     void zombieProcessHasNoStartTime() throws Exception {
         assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "there is no /proc");
         Process parent = new ProcessBuilder("sh", "-c", "exec 3<&0; read line <&3 & echo $!; exec sleep 60").start();
         try {
             long child = Long.parseLong(parent.inputReader().readLine());
-            // Only a shell asks for the exit code.
+            // Wait for the exec, since the shell would reap the child.
             await(() ->
                     Files.readString(Path.of("/proc/" + parent.pid() + "/comm")).equals("sleep\n"));
             assertNotNull(ProcessStart.of(child));

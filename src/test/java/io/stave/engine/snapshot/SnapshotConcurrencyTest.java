@@ -46,13 +46,13 @@ class SnapshotConcurrencyTest {
     private final AtomicLong acknowledged = new AtomicLong();
     private final ConcurrentLinkedQueue<Seen> seen = new ConcurrentLinkedQueue<>();
 
-    /** What a walk showed. */
+    /** The result of a scan. */
     private record Seen(long version, TreeMap<String, ModelValue> entries, TreeSet<String> keys) {}
 
-    /** A write that was applied; the value is null for a delete. */
+    /** An applied write; the value is null for a delete. */
     private record AppliedWrite(long version, byte @Nullable [] value) {}
 
-    /** Writes keys that nobody else writes, in every way there is, and remembers what it did. */
+    /** Writes its own keys with every kind of write, and records them. */
     private final class Writer {
         final Map<String, List<AppliedWrite>> history = new HashMap<>();
         private final int number;

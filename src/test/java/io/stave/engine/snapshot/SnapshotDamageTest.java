@@ -40,7 +40,7 @@ class SnapshotDamageTest {
     private static final int RECORD = 20 + "key 00".length() + 500;
     private static final int RECORDS_PER_SEGMENT = 7;
 
-    /** All but the first segment begin with one. */
+    /** The length of a link, which starts every segment but the first. */
     private static final int LINK = 20;
 
     private final SimulatedDirectory disk = new SimulatedDirectory();
@@ -64,13 +64,13 @@ class SnapshotDamageTest {
         store.put(key(i).getBytes(UTF_8), new byte[500]);
     }
 
-    /** Two sealed segments of seven records, and an active one of six. */
+    /** Writes two sealed segments of seven records and an active one of six. */
     private void fill() {
         IntStream.range(0, 20).forEach(this::put);
         assertEquals(3, store.stats().segments().size());
     }
 
-    /** There may be no memory for an entry: it is shown when there is. */
+    /** An entry that fails for lack of memory is returned by the next attempt. */
     @Test
     void entryIsNotSkippedAfterAFailedAttempt() {
         fill();
@@ -105,7 +105,7 @@ class SnapshotDamageTest {
     }
 
     private static int offset(int recordInItsSegment) {
-        return 64 + 20 + recordInItsSegment * RECORD; // header, and the sync marker of its force
+        return 64 + 20 + recordInItsSegment * RECORD; // the header and its sync marker
     }
 
     private static List<String> keys(int... but) {
@@ -115,7 +115,7 @@ class SnapshotDamageTest {
                 .toList();
     }
 
-    /** What is shown, skipping damage; and how many bytes each skip left out. */
+    /** Returns the scanned keys, skipping damage, and adds the length of each skip to {@code skipped}. */
     private static List<String> walk(Cursor<?> cursor, List<Long> skipped) {
         List<String> shown = new ArrayList<>();
         while (true) {
@@ -211,8 +211,8 @@ class SnapshotDamageTest {
     }
 
     /**
-     * An old record of a key whose newest one a merge has copied: which of them was live is told by the copy's header.
-     * If that is damaged nobody may guess, and only that one record is in doubt.
+     * Whether an old record was live depends on the header of the merge's copy of its key. If that is damaged, the scan
+     * must not guess, and only that one record is affected.
      */
     @Test
     void corruptMergeCopySkipsOnlyTheAffectedRecord() throws IOException {
@@ -237,7 +237,7 @@ class SnapshotDamageTest {
         }
     }
 
-    /** Segment and offset of the record of a key that a merge has just written. */
+    /** Returns the segment and offset of a key's record, which a merge has just written. */
     private int[] copyOf(String key) {
         try (Snapshot now = store.snapshot();
                 Cursor<byte[]> keys = now.keys()) {

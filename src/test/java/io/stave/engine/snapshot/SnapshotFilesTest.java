@@ -49,7 +49,6 @@ class SnapshotFilesTest {
                 true);
     }
 
-    /** Closes the store and opens it again. */
     private void reopen(int segmentLength) {
         store.close();
         assertEquals(List.of(), disk.leaks());
@@ -86,7 +85,7 @@ class SnapshotFilesTest {
         return keys;
     }
 
-    /** The segments and hints that are there. */
+    /** Returns the names of the segment and hint files. */
     private Set<String> files() throws IOException {
         Set<String> files = new TreeSet<>(directory.list());
         files.removeIf(name -> !name.endsWith(".seg") && !name.endsWith(".hint"));
@@ -132,7 +131,7 @@ class SnapshotFilesTest {
         then.forEach(name -> assertFalse(filesNow().contains(name), name));
         assertEquals(20, entries(late).size());
         late.close();
-        fill(1, 10); // in the segment that was created ahead
+        fill(1, 10); // goes to the preallocated segment
         assertEquals(listed(), files());
     }
 
@@ -151,7 +150,7 @@ class SnapshotFilesTest {
         }
     }
 
-    /** Also when nothing on the disk has it any more. */
+    /** Even if no record on disk has that version any more. */
     @Test
     void versionIsThatOfTheLastWrite() {
         fill(3, 10);
@@ -183,7 +182,7 @@ class SnapshotFilesTest {
         assertEquals(listed(), files());
     }
 
-    /** Deleting an open file frees no space: so a cursor that nobody closes must not keep it open. */
+    /** Deleting an open file frees no space, so a leaked cursor must not keep it open. */
     @Test
     void snapshotCloseClosesCursorFiles() {
         fill(20, 500);
@@ -201,7 +200,7 @@ class SnapshotFilesTest {
     void entriesAreReadSequentiallyOnceWithoutMappings() {
         reopen(4 << 20);
         fill(200, 64 * 1024);
-        fill(50, 32 * 1024); // superseded records are judged without a look at the newer ones
+        fill(50, 32 * 1024); // superseded records are skipped without reading the newer ones
         Map<String, Long> reached = new HashMap<>();
         List<String> order = new ArrayList<>();
         Snapshot snapshot = store.snapshot();
@@ -224,7 +223,7 @@ class SnapshotFilesTest {
         snapshot.close();
     }
 
-    /** Also of a segment that was sealed, and of one that was replaced, after the moment. */
+    /** Including segments that were sealed or replaced after the snapshot was taken. */
     @Test
     void keyScanUsesHintsIfAvailable() {
         fill(20, 500);
@@ -277,7 +276,7 @@ class SnapshotFilesTest {
         }
     }
 
-    /** The window of a cursor that was closed serves the next one: a client that pages costs one window. */
+    /** The next cursor reuses a closed cursor's window, so a paging client costs only one. */
     @Test
     void pagedScansShareOneReadWindow() {
         reopen(1 << 20);

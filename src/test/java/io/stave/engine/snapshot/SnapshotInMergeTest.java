@@ -86,9 +86,7 @@ class SnapshotInMergeTest {
         }
     }
 
-    /**
-     * Some change each: overwritten, deleted, and left alone, in each third of the keys, which are those of an output.
-     */
+    /** Overwrites one key and deletes another in each third of the keys, which corresponds to one merge output. */
     private void change(int from) {
         for (int third = 0; third < KEYS; third += KEYS / 3) {
             put(third + from, 450);
@@ -97,8 +95,8 @@ class SnapshotInMergeTest {
     }
 
     /**
-     * A merge is held before it swings the keys of its second output: those of the first already stand there, the
-     * others still in the inputs, which are what a snapshot captures.
+     * The merge is blocked before it repoints the keys of its second output. The first output's keys have moved, while
+     * the others still point to the inputs, which are what a snapshot captures.
      */
     @Test
     void snapshotOpenedDuringRepointingSeesEachKeyOnce() throws Exception {
@@ -116,7 +114,7 @@ class SnapshotInMergeTest {
                 outputs.add(name);
             }
         });
-        // To be swung, it is looked up in its hint, which nobody has asked for anything before.
+        // Repointing an output is the first access to its hint.
         Gate gate = directory.hold(
                 FileOp.OPEN, name -> name.endsWith(".hint") && outputs.indexOf(name.replace(".hint", ".seg")) == 1);
         Background<MergeReport> merge = Background.run(store::merge);
@@ -142,14 +140,14 @@ class SnapshotInMergeTest {
         }
         store.merge();
         compare();
-        put(0, 10); // in the segment that was created ahead, if there is one
+        put(0, 10); // goes to the preallocated segment, if there is one
         snapshots.forEach(Snapshot::close);
         Background.await(() -> segmentsOnDisk() == store.stats().segments().size());
     }
 
     /**
-     * Between taking note of the segments and being known to those who delete files there must be no moment. The clock,
-     * which is asked in between, has a merge run to its end, or to where it is held up.
+     * Listing the segments and pinning them must be atomic. The clock, which is read in between, runs a merge until it
+     * completes or blocks.
      */
     @Test
     void segmentReplacedDuringSnapshotOpenIsPinned() throws Exception {
@@ -187,7 +185,7 @@ class SnapshotInMergeTest {
         }
     }
 
-    /** Opening waits neither for a merge that copies nor for one that swings. */
+    /** Covers both the copy phase and the repoint phase. */
     @Test
     void snapshotOpenDoesNotWaitForAMerge() throws Exception {
         for (int i = 0; i < KEYS; i++) {

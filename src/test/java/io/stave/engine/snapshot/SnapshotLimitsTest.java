@@ -78,10 +78,7 @@ class SnapshotLimitsTest {
         return count;
     }
 
-    /**
-     * Counts allocations that are in use: tables of the keydir, and of what snapshots remember. What is noted for hints
-     * comes in pieces of one size.
-     */
+    /** Counts the live tables of the keydir and the undo log. Hint buffers are excluded by their fixed chunk size. */
     private AtomicInteger countTables() {
         AtomicInteger tables = new AtomicInteger();
         directory.rule((act, name, position, length) -> {
@@ -165,8 +162,8 @@ class SnapshotLimitsTest {
     }
 
     /**
-     * The copy that a merge made of a record must be read when it is overwritten for the first time; should that fail,
-     * the writer goes on.
+     * A merge's copy of a record must be read when it is first overwritten. If that read fails, the write still
+     * succeeds.
      */
     @Test
     void unreadableCopyNeededBySnapshotDoesNotFailWrites() {
@@ -205,9 +202,7 @@ class SnapshotLimitsTest {
         return snapshot;
     }
 
-    /**
-     * A handler that keeps what is logged of snapshots that this class has opened: other tests have forgotten theirs.
-     */
+    /** Records log messages about this class's snapshots only, since other tests leak theirs. */
     private static final class RecordingHandler extends Handler {
         final List<LogRecord> records = new CopyOnWriteArrayList<>();
 
@@ -223,12 +218,12 @@ class SnapshotLimitsTest {
 
         @Override
         public void flush() {
-            // Keeps no buffer.
+            // Nothing to flush.
         }
 
         @Override
         public void close() {
-            // Holds nothing.
+            // Nothing to close.
         }
     }
 
@@ -298,12 +293,12 @@ class SnapshotLimitsTest {
         put(0, 100, 20_000);
         long before = segments();
         store.merge();
-        put(0, 1, 1); // in the segment that was created ahead
+        put(0, 1, 1); // goes to the preallocated segment
         assertTrue(segments() > store.stats().segments().size());
         toBeForgotten = null;
         Background.await(() -> {
             System.gc();
-            // The inline reclaimer works only when it is given something.
+            // The inline reclaimer runs only when something is retired.
             store.snapshot().close();
             try {
                 return segments() == store.stats().segments().size();

@@ -58,7 +58,7 @@ class SnapshotTest {
         try {
             store.close();
         } catch (StoreFailedException e) {
-            // A test has stopped it.
+            // The test has stopped the store.
         }
         assertEquals(List.of(), disk.leaks());
     }
@@ -67,7 +67,7 @@ class SnapshotTest {
         return key.getBytes(UTF_8);
     }
 
-    /** So many keys with values of 500 bytes, over several segments. */
+    /** Puts keys with 500-byte values, spanning several segments. */
     private void fill(int keys) {
         for (int i = 0; i < keys; i++) {
             store.put(key("key" + i), new byte[500]);
@@ -163,7 +163,7 @@ class SnapshotTest {
         }
     }
 
-    /** Whether asked before or after the next one was looked for, over keys or entries, as text or not. */
+    /** Covers positions taken before and after looking ahead, over keys and entries, and as text or not. */
     @Test
     void everyPositionCanBeResumed() {
         fill(20);
@@ -298,7 +298,7 @@ class SnapshotTest {
         assertEquals(written, directory.count(FileOp.WRITE, name -> true));
     }
 
-    /** A store that has stopped goes on being read; so it can be saved key by key. */
+    /** A stopped store stays readable, so its data can be rescued key by key. */
     @Test
     void stoppedStoreCanBeScanned() {
         fill(20);
@@ -314,8 +314,8 @@ class SnapshotTest {
     }
 
     /**
-     * It stops in the middle of a batch, when the keydir cannot grow. Readers see the batch as a whole, and so does a
-     * snapshot (I5).
+     * The store stops in the middle of a batch because the keydir cannot grow. Readers and snapshots still see the
+     * whole batch (I5).
      */
     @Test
     void batchIsFullyVisibleIfStoreStopsWhilePublishing() {

@@ -48,7 +48,7 @@ class SnapshotUndoLogTest {
         assertEquals(1, undoLog.count());
     }
 
-    /** The figures that the pages and the Javadoc state. */
+    /** Checks the numbers stated in the docs and the Javadoc. */
     @Test
     void memoryPerKeyStaysWithinBounds() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, NO_LIMIT);
@@ -92,7 +92,7 @@ class SnapshotUndoLogTest {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /** A table that grows is there twice for a moment; that must not exceed the limit either. */
+    /** A resize briefly holds both tables, which must stay within the limit too. */
     @Test
     void staysWithinItsLimitWhileResizing() {
         long[] used = new long[2];

@@ -47,7 +47,7 @@ class StatsFileTest {
         return path.resolve(StatsFile.NAME);
     }
 
-    /** The figures in the file; an empty map before there is one. It is always whole. */
+    /** Returns the file's statistics, or an empty map if it does not exist yet. The file is never partial. */
     private Map<String, String> read() {
         List<String> lines;
         try {
@@ -71,7 +71,7 @@ class StatsFileTest {
         Background.await(() -> value.equals(read().get(name)));
     }
 
-    /** Each put brings the proof of the force before it along. */
+    /** Each put carries the sync marker for the previous fsync. */
     @Test
     void bytesWrittenIncludesSyncMarkers() {
         try (Stave store = Stave.open(path, OPTIONS)) {
@@ -79,7 +79,7 @@ class StatsFileTest {
             for (int i = 0; i < 5; i++) {
                 store.put(KEY, new byte[100]);
             }
-            StoreInternals.periodicSync(store).mark(); // one that no group brings
+            StoreInternals.periodicSync(store).mark(); // a marker outside any group
             Stats stats = store.stats();
             long log = stats.space().diskBytes() - stats.segments().size() * (long) SegmentHeader.LENGTH;
             assertEquals(5 * (20 + KEY.length + 100) + 6 * 20, log);

@@ -46,7 +46,7 @@ public final class Background<T> {
         });
     }
 
-    /** Waits for the result; what the call threw is thrown here. */
+    /** Waits for the result, and rethrows the call's exception. */
     public T join() throws Exception {
         try {
             return result.get(TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
@@ -76,7 +76,7 @@ public final class Background<T> {
         return this;
     }
 
-    /** Waits until the thread waits for something, or has ended. */
+    /** Waits until the thread is in a waiting state, or has ended. */
     public Background<T> awaitWaiting() {
         await(() ->
                 done() || thread.getState() == Thread.State.WAITING || thread.getState() == Thread.State.TIMED_WAITING);

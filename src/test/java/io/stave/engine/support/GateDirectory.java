@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GateDirectory implements StoreDirectory {
 
-    /** What is done to a file, or to the directory, whose name is then empty. */
+    /** An operation on a file, or on the directory, for which the name is empty. */
     public enum FileOp {
         CREATE,
         LINK,
@@ -40,18 +40,18 @@ public final class GateDirectory implements StoreDirectory {
         READ,
         MAP,
         ALLOCATE,
-        /** Somebody takes the buffer of a mapping: a read through a map. */
+        /** An access to a mapping's buffer, that is, a mapped read. */
         TOUCH,
         LEND,
         RELEASE
     }
 
-    /** Sees an operation before it is done; what it throws is thrown instead. */
+    /** Runs before each operation, and fails it by throwing. */
     public interface Rule {
         void before(FileOp act, String name, long position, int length) throws IOException;
     }
 
-    /** Thrown by a rule for a write: some bytes reach the file, then the write fails. */
+    /** Thrown by a rule to fail a write after some bytes have reached the file. */
     public static final class TornWrite extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -71,10 +71,10 @@ public final class GateDirectory implements StoreDirectory {
     private final AtomicInteger mappings = new AtomicInteger();
     private final AtomicInteger overwrites = new AtomicInteger();
 
-    /** The bytes of the volume, if a test says so. */
+    /** Overrides the volume's size unless -1. */
     private volatile long total = -1;
 
-    /** The bytes that are still usable, if a test says so. */
+    /** Overrides the usable space unless -1. */
     private volatile long usable = -1;
 
     private volatile boolean resident = true;
@@ -89,12 +89,11 @@ public final class GateDirectory implements StoreDirectory {
         return rule;
     }
 
-    /** Applies the rule no longer. */
     public void remove(Rule rule) {
         rules.remove(rule);
     }
 
-    /** Holds every operation of this kind on names that match. */
+    /** Blocks every operation of this kind on matching names. */
     public Gate hold(FileOp held, Predicate<String> names) {
         Gate gate = new Gate();
         gate.rule = rule((act, name, position, length) -> {
@@ -105,7 +104,7 @@ public final class GateDirectory implements StoreDirectory {
         return gate;
     }
 
-    /** Fails every operation of this kind on names that match, until the rule is removed. */
+    /** Fails every operation of this kind on matching names, until the rule is removed. */
     public Rule fail(FileOp failing, Predicate<String> names, IOException failure) {
         return rule((act, name, position, length) -> {
             if (act == failing && names.test(name)) {
@@ -114,13 +113,13 @@ public final class GateDirectory implements StoreDirectory {
         });
     }
 
-    /** Lets a gate's holder go and removes the gate. */
+    /** Releases the blocked threads and removes the gate. */
     public void open(Gate gate) {
         remove(gate.rule);
         gate.open();
     }
 
-    /** How often it was done to names that match. */
+    /** Returns the number of such operations on matching names. */
     public int count(FileOp act, Predicate<String> names) {
         return counts.getOrDefault(act, Map.of()).entrySet().stream()
                 .filter(entry -> names.test(entry.getKey()))
@@ -133,22 +132,22 @@ public final class GateDirectory implements StoreDirectory {
         return mappings.get();
     }
 
-    /** How many of the writes were made over bytes that were there. */
+    /** Returns the number of writes over previously written bytes. */
     public int overwrites() {
         return overwrites.get();
     }
 
-    /** Pretends that the volume has so many bytes; -1: as many as it has. */
+    /** Overrides the volume's size; -1 restores the real one. */
     public void total(long bytes) {
         total = bytes;
     }
 
-    /** Pretends that so many bytes are usable; -1: as many as there are. */
+    /** Overrides the usable space; -1 restores the real one. */
     public void usable(long bytes) {
         usable = bytes;
     }
 
-    /** Whether what is mapped claims to be in memory; it does unless told otherwise. */
+    /** Sets whether mappings report their pages as resident; the default is true. */
     public void resident(boolean claim) {
         resident = claim;
     }
@@ -170,7 +169,7 @@ public final class GateDirectory implements StoreDirectory {
         }
     }
 
-    /** What fails a force fails it as the seam says: for good. */
+    /** Reports a failed fsync as permanent, as the directory's contract requires. */
     private void beforeForce(FileOp act, String name) throws IOException {
         try {
             before(act, name, 0, 0);
@@ -314,7 +313,7 @@ public final class GateDirectory implements StoreDirectory {
             }
         }
 
-        /** To the rules it is a write. */
+        /** Rules see this as a write. */
         @Override
         public void overwrite(ByteBuffer source, long position) throws IOException {
             synchronized (written) {
@@ -444,7 +443,7 @@ public final class GateDirectory implements StoreDirectory {
         }
     }
 
-    /** Where threads are held until the gate is opened. Deaf to interrupts, as a system call is. */
+    /** Blocks threads until it is opened. Uninterruptible, like a system call. */
     public static final class Gate {
         private int arrived;
         private boolean open;
@@ -466,7 +465,7 @@ public final class GateDirectory implements StoreDirectory {
             }
         }
 
-        /** Returns when so many threads have come. */
+        /** Waits until the given number of threads have arrived. */
         public synchronized void awaitArrivals(int threads) throws InterruptedException {
             long deadline = System.nanoTime() + Background.TIMEOUT_NANOS;
             while (arrived < threads) {

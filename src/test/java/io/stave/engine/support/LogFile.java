@@ -42,7 +42,7 @@ public final class LogFile {
         }
     }
 
-    /** The log goes on from {@code predecessor}. */
+    /** Returns the segment that follows {@code predecessor} in the log. */
     public static LogFile after(LogFile predecessor, long id, long baseSequence) {
         return new LogFile(id, baseSequence, predecessor.header.segmentId(), predecessor.end());
     }
@@ -55,7 +55,7 @@ public final class LogFile {
         return record(RecordFormat.TOMBSTONE, 0, sequence, key, "");
     }
 
-    /** A put with more of its batch to come. */
+    /** Appends a put that is not the last record of its batch. */
     public LogFile putOfBatch(long sequence, String key, String value) {
         return record(RecordFormat.PUT, RecordFormat.CONTINUES, sequence, key, value);
     }
@@ -83,7 +83,7 @@ public final class LogFile {
         return this;
     }
 
-    /** Certifies all so far. */
+    /** Appends a sync marker that covers everything so far. */
     public LogFile syncMarker() {
         return syncMarker(end());
     }
@@ -93,7 +93,7 @@ public final class LogFile {
         bytes.position(at + length);
     }
 
-    /** Bytes that are no record. */
+    /** Appends bytes that are not a record. */
     public LogFile raw(int count, int value) {
         room(count);
         byte[] raw = new byte[count];
@@ -116,7 +116,7 @@ public final class LogFile {
         }
     }
 
-    /** Where the next byte goes. */
+    /** Returns the offset of the next byte. */
     public int end() {
         return bytes.position();
     }

@@ -9,12 +9,12 @@ import java.util.logging.Logger;
  */
 public final class Silence {
 
-    // Loggers that nobody holds are collected, and their level with them.
+    // An unreferenced logger is garbage collected, and loses its level.
     private static final Logger LOG = Logger.getLogger("io.stave");
 
     private Silence() {}
 
-    /** Nothing is logged from now on. */
+    /** Turns logging off. */
     public static void enable() {
         LOG.setLevel(Level.OFF);
     }

@@ -9,17 +9,16 @@ public final class TestClock implements InstantSource {
 
     private final AtomicLong millis;
 
-    /** Shows so many epoch milliseconds. */
+    /** Starts at the given time in epoch milliseconds. */
     public TestClock(long millis) {
         this.millis = new AtomicLong(millis);
     }
 
-    /** Shows this from now on. */
     public void set(long epochMillis) {
         millis.set(epochMillis);
     }
 
-    /** Goes on, or back. */
+    /** Moves the clock forwards, or back if negative. */
     public void advance(long by) {
         millis.addAndGet(by);
     }

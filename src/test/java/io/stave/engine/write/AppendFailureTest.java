@@ -46,7 +46,7 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(QuietLog.class)
 class AppendFailureTest {
 
-    /** Nobody but the writer of a test writes to segments. */
+    /** Manual merges, so that only the test's writer writes to segments. */
     private static final Options OPTIONS = Options.defaults().mergePolicy(MergePolicy.manual());
 
     private static final WriteOptions OS = WriteOptions.defaults().durability(Durability.OS);
@@ -82,13 +82,12 @@ class AppendFailureTest {
     private void failNextWrite(IOException failure) {
         AtomicBoolean done = new AtomicBoolean();
         directory.rule((act, name, position, length) -> {
-            // Zeros that are written ahead, and what is written of a segment that is created ahead, may fail, and
-            // nothing comes of it.
+            // Ignore zero fills and preallocation, whose failures have no effect.
             if (act == FileOp.WRITE
                     && GateDirectory.segment(name)
                     && !Thread.currentThread().getName().equals("stave-roll")
                     && position > 0
-                    && (position + length) % 4096 != 0 // as zeros do
+                    && (position + length) % 4096 != 0 // zero fills end on a page boundary
                     && done.compareAndSet(false, true)) {
                 throw failure;
             }
@@ -115,7 +114,7 @@ class AppendFailureTest {
         assertNull(store.get(key(1)));
     }
 
-    /** Both groups are used in turn, and one whose write failed must take any record again. */
+    /** The two groups are used alternately, and one whose write failed must accept any record again. */
     @Test
     void writesSucceedAfterFailedAppendsOfAnyLength() {
         for (int i = 1; i < 200; i++) {
@@ -129,7 +128,7 @@ class AppendFailureTest {
         assertNull(store.get(key(0)));
     }
 
-    /** What is left of the room is for records, not for zeros ahead of them. */
+    /** The remaining space is kept for records. */
     @Test
     void zeroFillIsSkippedWhenSpaceIsLow() {
         AtomicInteger zeros = new AtomicInteger();
@@ -155,7 +154,7 @@ class AppendFailureTest {
     @Test
     void failedAppendIsNeverResurrected() throws IOException {
         store.put(key(1), VALUE);
-        // The second half of a large value fails: the first half is in the file.
+        // Fail the second half of a large value, when the first is already in the file.
         int written = directory.count(FileOp.WRITE, GateDirectory::segment);
         byte[] large = new byte[1 << 20];
         Arrays.fill(large, (byte) 7);
@@ -204,7 +203,7 @@ class AppendFailureTest {
         store.put(key(3), VALUE);
     }
 
-    /** Nobody has asked for it, so the store must not stop because there is no file descriptor to map more. */
+    /** No caller asked for the marker, so lacking a file descriptor to remap must not stop the store. */
     @Test
     void failedRemapForSyncMarkerIsHarmless() {
         int mapped = 64 * 1024;
@@ -220,7 +219,7 @@ class AppendFailureTest {
         assertArrayEquals(VALUE, store.get(key(2)));
     }
 
-    /** A condition may have counted on the write that failed, so all that was gathered behind it fails too. */
+    /** A condition may depend on the failed write, so everything queued after it fails too. */
     @Test
     void writesQueuedAfterAFailedAppendAlsoFail() throws Exception {
         long first = store.put(key(1), VALUE);
@@ -242,7 +241,6 @@ class AppendFailureTest {
         assertTrue(store.compareAndSet(key(1), first, "third".getBytes(UTF_8)) > 0);
     }
 
-    /** A refusal that rests on a write that failed is decided anew. */
     @Test
     void rejectionBasedOnFailedAppendIsReevaluated() throws Exception {
         GateDirectory.Gate gate = directory.hold(FileOp.WRITE, GateDirectory::segment);
@@ -257,7 +255,7 @@ class AppendFailureTest {
         assertArrayEquals("mine".getBytes(UTF_8), store.get(key(1)));
     }
 
-    /** One failure fails one group and the one behind it, however many writers try again at once. */
+    /** One failure affects one group and the next, however many writers retry immediately. */
     @Test
     void oneFailureDoesNotFailAllLaterWrites() throws Exception {
         for (int round = 0; round < 20; round++) {
@@ -285,7 +283,7 @@ class AppendFailureTest {
         }
     }
 
-    /** What was acknowledged can be forced although somebody else's write, which shares the group, fails. */
+    /** Acknowledged writes can be synced even if another write in the same group fails. */
     @Test
     void syncSucceedsWhileOtherWritesFail() throws Exception {
         store.put(key(1), VALUE, OS);
@@ -305,15 +303,15 @@ class AppendFailureTest {
         return directory.list().stream().filter(GateDirectory::segment).count();
     }
 
-    /** Each attempt to create a segment takes back what it did. */
+    /** Each failed attempt to create a segment is rolled back. */
     @Test
     void failedManifestEditLeavesNoSegmentBehind() throws IOException {
         store.close();
         directory = new GateDirectory(RealDirectory.create(path));
         store = Engine.open(directory, OPTIONS.segmentLength(4096), false);
         store.put(
-                key(0), new byte[3980]); // as long as the first mapping, and no other is made that has to be given back
-        int mappings = directory.mappings() - 1; // what was noted of the full segment goes when that is sealed
+                key(0), new byte[3980]); // fills the first mapping exactly, so no remap is pending release
+        int mappings = directory.mappings() - 1; // sealing frees the full segment's hint buffer
         long segments = segmentsIn(directory);
         GateDirectory.Rule rule = directory.fail(FileOp.CREATE, name -> name.startsWith("MANIFEST"), full());
         for (int i = 0; i < 3; i++) {

@@ -91,7 +91,7 @@ class AsyncWritesTest {
         List<Long> order = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<?>[] futures = new CompletableFuture<?>[2000];
         for (int i = 0; i < futures.length; i++) {
-            // Of all durabilities, sizes and groups, and with synchronous ones in between.
+            // Mix durabilities, sizes and groups, with synchronous writes in between.
             byte[] value = new byte[i % 100 == 7 ? WriteRequest.LARGE + 1 : i % 50];
             WriteOptions how = i % 3 == 0 ? OS : WriteOptions.defaults();
             futures[i] = store.putAsync(key(i), value, how).thenAccept(order::add);
@@ -107,7 +107,7 @@ class AsyncWritesTest {
         assertEquals(0, store.stats().operations().asyncBytesInFlight());
     }
 
-    /** An absent key has no version to sort by, but the answer keeps its place. */
+    /** Such a delete has no version to order by, but its future still completes in order. */
     @Test
     void deleteOfAbsentKeyCompletesInOrderWithNoVersion() throws Exception {
         GateDirectory.Gate gate = holdForces();
@@ -212,7 +212,7 @@ class AsyncWritesTest {
         assertEquals(600 + 1, store.stats().keys());
     }
 
-    /** Nothing would ever make room for it. */
+    /** Otherwise it would wait for space forever. */
     @Test
     void oversizedWriteIsAcceptedIfQueueIsEmpty() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
@@ -225,7 +225,7 @@ class AsyncWritesTest {
         get(small);
     }
 
-    /** Many groups behind a held force: what they take is bounded by the limit and not by their number. */
+    /** The memory of groups queued behind a blocked fsync is bounded by the limit, not by their number. */
     @Test
     void memoryIsBoundedWhileGroupsQueueUp() throws Exception {
         reopen(Options.defaults()
@@ -272,11 +272,11 @@ class AsyncWritesTest {
         assertEquals(201, store.stats().keys());
     }
 
-    /** The thread that runs callbacks makes the room, so it is refused where others wait. */
+    /** The callback thread is the one that frees space, so it is rejected where other threads would wait. */
     @Test
     void callbackNeverBlocksOnAFullQueue() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
-        GateDirectory.Gate gate = holdForces(); // or else the callback might run here
+        GateDirectory.Gate gate = holdForces(); // or the callback might run on this thread
         CompletableFuture<Integer> accepted = store.putAsync(KEY, VALUE).thenApply(version -> {
             for (int i = 0; ; i++) {
                 try {
@@ -296,7 +296,7 @@ class AsyncWritesTest {
     @Test
     void interruptInACallbackIsHarmless() throws Exception {
         for (int i = 1; i < 20; i++) {
-            GateDirectory.Gate gate = holdForces(); // or else the callback might run here
+            GateDirectory.Gate gate = holdForces(); // or the callback might run on this thread
             CompletableFuture<Void> interrupting = store.putAsync(key(i), VALUE)
                     .thenRun(() -> Thread.currentThread().interrupt());
             directory.open(gate);

@@ -80,7 +80,7 @@ class BatchAsyncTest {
         return future.get(10, TimeUnit.MINUTES);
     }
 
-    /** Holds the force of a put, so that all that follows queues up. */
+    /** Blocks the fsync of a put, so that later writes queue up. */
     private CompletableFuture<Long> hold() throws InterruptedException {
         gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         CompletableFuture<Long> held = store.putAsync(key(0), VALUE);
@@ -97,7 +97,7 @@ class BatchAsyncTest {
             if (i % 3 == 0) {
                 futures[i] = store.putAsync(key(i), new byte[i]).thenAccept(order::add);
             } else if (i % 10 == 4) {
-                // Refused: it has no version, and keeps its place.
+                // A rejected batch has no version, but still completes in order.
                 futures[i] = store.applyAsync(of(length).require(key(0), 99))
                         .thenAccept(result -> order.add(order.get(order.size() - 1)));
             } else {
@@ -165,7 +165,7 @@ class BatchAsyncTest {
         return new BatchResult(false, condition, Stave.NO_VERSION, 0);
     }
 
-    /** Whoever is refused, or has to wait, has not taken memory for it. */
+    /** A rejected or waiting caller must not have allocated memory for the copy. */
     @Test
     void limitIsEnforcedBeforeTheBatchIsCopied() throws Exception {
         CompletableFuture<Long> held = hold();
@@ -201,10 +201,7 @@ class BatchAsyncTest {
         assertTrue(get(store.applyAsync(of(5 * LIMIT), REFUSE)).applied());
     }
 
-    /**
-     * Else small writes, which take whatever is given back, would keep a batch waiting for ever that needs all of the
-     * room.
-     */
+    /** Otherwise small writes would take all freed space and starve a batch that needs the whole limit. */
     @Test
     void laterWritesDoNotStarveABlockedBatch() throws Exception {
         CompletableFuture<Long> held = hold();

@@ -83,7 +83,7 @@ class BatchConditionsTest {
         T run();
     }
 
-    /** Runs the call and waits until it is held where it appends or forces. */
+    /** Starts the call and waits until it blocks in the append or fsync. */
     private <T> Background<T> held(FileOp act, Call<T> call) throws InterruptedException {
         gate = directory.hold(act, GateDirectory::segment);
         Background<T> running = Background.run(call::run);
@@ -91,7 +91,7 @@ class BatchConditionsTest {
         return running;
     }
 
-    /** Applies the batch and waits until it waits for a group; it must not be answered before. */
+    /** Starts applying the batch and waits until it blocks on a group; it must not complete first. */
     private Background<BatchResult> waiting(Batch batch, WriteOptions how) {
         Background<BatchResult> running =
                 Background.run(() -> store.apply(batch, how)).awaitParkedOn(WriteRequest.class);
@@ -103,7 +103,7 @@ class BatchConditionsTest {
         return waiting(batch, WriteOptions.defaults());
     }
 
-    /** The same for a put whose append will fail. */
+    /** Starts a put and blocks it in an append that will fail. */
     private Background<Long> heldToFail(byte[] value) throws InterruptedException {
         gate = directory.hold(FileOp.WRITE, GateDirectory::segment);
         failNextWrite();
@@ -151,7 +151,10 @@ class BatchConditionsTest {
         assertArrayEquals(value(1), store.get(OTHER));
     }
 
-    /** To say that the second condition is the first to fail is to say that the first holds, which is pending. */
+    /**
+     * Reporting the second condition as the first to fail implies that the first holds, which depends on a pending
+     * write.
+     */
     @Test
     void rejectionWaitsForWritesThatEarlierConditionsSaw() throws Exception {
         long version = store.put(KEY, value(1));
@@ -181,8 +184,7 @@ class BatchConditionsTest {
         assertTrue(store.apply(new Batch().require(OTHER, version)).applied());
         assertFalse(store.apply(new Batch().require(OTHER, version + 1)).applied());
         assertFalse(store.apply(largeWrites().require(THIRD, 1)).applied());
-        // Nor does it wait for room in a group, for it takes none: here the one that gathers was closed by a large
-        // value.
+        // Nor does it wait for space in a group, since it needs none. Here a large value has closed the open group.
         Background<Long> large = Background.run(() -> store.put(THIRD, LARGE)).awaitParkedOn(WriteRequest.class);
         assertTrue(store.apply(new Batch().require(OTHER, version)).applied());
         assertTrue(store.apply(new Batch()).applied());
@@ -219,10 +221,7 @@ class BatchConditionsTest {
         assertArrayEquals(value(5), store.get(OTHER));
     }
 
-    /**
-     * In the order of their versions, whatever they are: a large batch goes between the gathering group and the next
-     * one.
-     */
+    /** A large batch commits between the open group and the next one. */
     @Test
     void groupsCommitInVersionOrder() throws Exception {
         Background<Long> leading = held(FileOp.FORCE, () -> store.put(KEY, value(0)));
@@ -268,7 +267,7 @@ class BatchConditionsTest {
         assertArrayEquals(LARGE, store.get(THIRD));
     }
 
-    /** The older group ends well and the newer one fails: an answer that rests on both is worth nothing then. */
+    /** If the older group succeeds and the newer one fails, a result that depends on both is invalid. */
     @Test
     void rejectionBasedOnSeveralGroupsWaitsForTheNewest() throws Exception {
         Background<Long> older = held(FileOp.FORCE, () -> store.put(KEY, value(1)));
@@ -290,7 +289,7 @@ class BatchConditionsTest {
         assertTrue(wouldHold.join().applied(), "decided anew, without the newer write");
     }
 
-    /** Two large batches wait, each a group of its own, behind the one that is being forced. */
+    /** Two large batches, each in its own group, wait behind the group that is being synced. */
     @Test
     void newestPendingGroupDecidesTheCondition() throws Exception {
         Background<Long> leading = held(FileOp.FORCE, () -> store.put(KEY, value(0)));
@@ -316,7 +315,6 @@ class BatchConditionsTest {
         assertArrayEquals(value(3), store.get(KEY));
     }
 
-    /** It may have counted on what was not applied. */
     @Test
     void batchDependingOnAFailedWriteAlsoFails() throws Exception {
         long version = store.put(KEY, value(0));
@@ -336,9 +334,7 @@ class BatchConditionsTest {
         assertTrue(store.apply(largeWrites().require(KEY, version)).applied());
     }
 
-    /**
-     * Versions are read before the lock is taken; where a key has moved by then it is looked at again, and only there.
-     */
+    /** Versions are read before taking the lock. Only keys that have moved by then are read again. */
     @Test
     void versionIsReadAgainAfterConcurrentMergeOrWrite() throws Exception {
         long version = store.put(KEY, value(1), OS);

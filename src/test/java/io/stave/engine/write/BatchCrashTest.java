@@ -42,7 +42,7 @@ class BatchCrashTest {
     private static final Options OPTIONS =
             Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
 
-    /** One crash in so many is tried. */
+    /** One crash state in this many is tried. */
     private static final int SHARE = TestDepth.of(5, 1, 1);
 
     private int written;
@@ -52,7 +52,7 @@ class BatchCrashTest {
         Silence.enable();
     }
 
-    /** Something done to a store, and where in the log of the disk it began. */
+    /** An operation on the store, and the disk log index at which it began. */
     private record Step(int from, History before, List<Change> changes) {
         History duringIt() {
             History during = before.copy();
@@ -63,7 +63,7 @@ class BatchCrashTest {
         }
     }
 
-    /** A store that does one thing after the other, and remembers. */
+    /** Runs operations on a store sequentially and records them. */
     private final class Scenario {
         final SimulatedDirectory directory = new SimulatedDirectory().keepHistory();
         final Stave store;
@@ -106,7 +106,8 @@ class BatchCrashTest {
         }
 
         /**
-         * Crashes at every operation from {@code step} on, in one of so many ways worth trying; in a build in fewer.
+         * Crashes at every operation from {@code step} on, trying one crash state in {@code oneIn}, or fewer in a
+         * regular build.
          */
         void crashEverywhereFrom(int step, int oneIn) {
             int each = oneIn * SHARE;
@@ -162,15 +163,13 @@ class BatchCrashTest {
         } catch (AssertionError | RuntimeException e) {
             throw new AssertionError(what, e);
         }
-        // Once more, from what the first recovery made of it: hints and sealed segments.
+        // Recover again from the hints and sealed segments that the first recovery produced.
         try (Stave again = Engine.open(after.afterCrash(CrashState.everything()), OPTIONS, true)) {
             assertEquals(known.now(), StoreModel.contents(again), what);
         }
     }
 
-    /**
-     * In batches of all kinds: joining a group, longer than a segment, of deletes only, over and over the same keys.
-     */
+    /** Covers batches that join a group, exceed a segment, hold only deletes, or repeat keys. */
     private void live(Scenario life) {
         life.put(0, 100);
         life.put(7, 500);
@@ -209,7 +208,7 @@ class BatchCrashTest {
         life.store.close();
     }
 
-    /** A large batch is a group of its own, with more bytes than any group that gathers. */
+    /** A large batch is its own group, and larger than any shared group. */
     @Test
     void largeBatchTornAtAnySectorIsAtomic() {
         Scenario life = new Scenario(Durability.SYNC);
@@ -246,7 +245,7 @@ class BatchCrashTest {
         life.store.close();
     }
 
-    /** Goes on until the write of a large batch is done and not forced. */
+    /** Advances the replay until a large batch is written but not synced. */
     private static Operation append(Replay replay) {
         while (true) {
             for (Operation operation : replay.unsynced()) {
@@ -258,10 +257,7 @@ class BatchCrashTest {
         }
     }
 
-    /**
-     * Several batches share a group with other writes; the append breaks off at any byte, or any of its sectors are
-     * missing.
-     */
+    /** Several batches share a group with other writes. The append is torn at any byte, or loses any of its sectors. */
     @Test
     void batchesOfOneGroupAreTruncatedIndividually() throws InterruptedException {
         SimulatedDirectory files = new SimulatedDirectory();

@@ -37,7 +37,7 @@ class BatchExpiryTest {
 
     private final TestClock clock = new TestClock(START);
 
-    /** Moves on by so much whenever it is asked. */
+    /** The clock advances by this much on each read. */
     private long tick;
 
     private final Stave store = Engine.open(
@@ -95,7 +95,7 @@ class BatchExpiryTest {
         assertArrayEquals(VALUE, store.get(KEY));
     }
 
-    /** Two values that expire together: at no time is one of them there without the other. */
+    /** Of two values that expire together, one is never present without the other. */
     @Test
     void conditionsAreEvaluatedAtOneInstant() {
         int held = 0;

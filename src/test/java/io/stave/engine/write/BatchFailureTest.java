@@ -52,7 +52,7 @@ class BatchFailureTest {
         return value;
     }
 
-    /** Puts all keys but the last, which it deletes; so many bytes in all, nearly. */
+    /** Returns a batch of about {@code bytes} bytes that deletes the last key and puts the others. */
     private static Batch batch(int bytes, int with) {
         Batch batch = new Batch();
         for (int i = 0; i < KEYS - 1; i++) {
@@ -67,7 +67,7 @@ class BatchFailureTest {
         }
     }
 
-    /** Whether the store shows all of the batch; it must show all of it or none. */
+    /** Returns whether the batch is visible, and asserts that it is not partly visible. */
     private static boolean shows(Stave store, int before, int bytes, int with) {
         boolean applied = !store.contains(key(KEYS - 1));
         for (int i = 0; i < KEYS - 1; i++) {
@@ -77,7 +77,7 @@ class BatchFailureTest {
         return applied;
     }
 
-    /** The next write of so many bytes or more to a segment breaks off. */
+    /** Fails the next segment write of at least {@code length} bytes partway. */
     private static void breakOff(GateDirectory directory, int length, int done, IOException failure) {
         AtomicBoolean broken = new AtomicBoolean();
         directory.rule((act, name, position, bytes) -> {
@@ -147,7 +147,7 @@ class BatchFailureTest {
         assertTrue(found, "all of one that was appended may be there");
     }
 
-    /** Where the disk ends, there is all of a batch or nothing, and the store lives on. */
+    /** Wherever the disk fills up, the batch is applied entirely or not at all, and the store keeps running. */
     @Test
     void fullDiskRejectsTheWholeBatch() throws IOException {
         int refused = 0;
@@ -181,9 +181,7 @@ class BatchFailureTest {
         assertTrue(refused > 10, refused + " were refused");
     }
 
-    /**
-     * A full store can be emptied by batches too, and one that was taken along by puts that failed is tried once more.
-     */
+    /** Batches can empty a full store too. One that fails only because it shares a group with puts is retried. */
     @Test
     void batchOfDeletesMayUseTheReserve() throws Exception {
         SimulatedDirectory disk = new SimulatedDirectory();
@@ -191,7 +189,7 @@ class BatchFailureTest {
             putAll(filled, 1);
         }
         GateDirectory directory = new GateDirectory(disk.afterCrash(CrashState.everything()));
-        directory.usable(60_000); // what is kept for puts to leave, less what deletes leave
+        directory.usable(60_000); // too little for puts, but enough for deletes
         Stave store = Engine.open(directory, OPTIONS, false);
         Batch deletes = new Batch();
         for (int i = 0; i < 3; i++) {
@@ -229,7 +227,7 @@ class BatchFailureTest {
         store.close();
     }
 
-    /** Its key may have been read, its conditions judged: the future says what became of it. */
+    /** The failure comes after the conditions were evaluated, so only the future can report it. */
     @Test
     void failedBatchFailsItsFuture() {
         GateDirectory directory = new GateDirectory(new SimulatedDirectory());

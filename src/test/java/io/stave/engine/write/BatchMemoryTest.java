@@ -48,7 +48,7 @@ class BatchMemoryTest {
         assertEquals(0, child.exitValue());
     }
 
-    /** What the JVM with little memory does. */
+    /** Runs in a JVM with a small heap. */
     static final class Child {
 
         private Child() {}

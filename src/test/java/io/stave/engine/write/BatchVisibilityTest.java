@@ -53,7 +53,7 @@ class BatchVisibilityTest {
             .durability(Durability.OS)
             .segmentLength(1 << 20);
 
-    /** Enough for the keydir to ask for memory, which is where the publication can be held. */
+    /** Enough to make the keydir allocate, which is where publication can be blocked. */
     private static final int NEW_KEYS = 60_000;
 
     private static final int OLD_KEYS = 300;
@@ -79,8 +79,8 @@ class BatchVisibilityTest {
     }
 
     /**
-     * No new key shares a stripe with an old one: where the publication is held, in a stripe that grows, a merge finds
-     * nothing to move.
+     * No new key shares a stripe with an old one, so a merge has nothing to repoint in the growing stripe where
+     * publication is blocked.
      */
     private byte[] key(int i) {
         byte[] key = new byte[8];
@@ -104,8 +104,8 @@ class BatchVisibilityTest {
     }
 
     /**
-     * Adds many keys; overwrites half of the old ones and deletes the others, some before and some behind all the new
-     * ones.
+     * Returns a batch that adds many keys, overwrites half of the old ones and deletes the rest, some before and some
+     * after the new ones.
      */
     private Batch change() {
         Batch batch = new Batch();
@@ -143,13 +143,13 @@ class BatchVisibilityTest {
         }
     }
 
-    /** And not for what is noted of the records before they are published. */
+    /** Whether the current allocation is for the keydir rather than for the hint buffer. */
     private static boolean forTheKeydir() {
         return StackWalker.getInstance()
                 .walk(frames -> frames.anyMatch(frame -> frame.getClassName().startsWith("io.stave.engine.keydir.")));
     }
 
-    /** Holds the next allocation; those of a merge, or of a snapshot, come later and are let through. */
+    /** Blocks only the next allocation, so that later ones by a merge or snapshot proceed. */
     private GateDirectory.Gate holdOneAllocation() {
         AtomicBoolean held = new AtomicBoolean();
         GateDirectory.Gate gate = new GateDirectory.Gate();
@@ -190,7 +190,7 @@ class BatchVisibilityTest {
         assertChanged();
     }
 
-    /** A merge goes by the keydir, which it swings, and not by what lies over it. */
+    /** A merge consults and repoints the keydir, ignoring the overlay. */
     @Test
     void mergeMayRunWhileABatchIsHalfPublished() throws Exception {
         putOldKeys();
@@ -219,8 +219,8 @@ class BatchVisibilityTest {
     }
 
     /**
-     * The copy of a copy that the snapshot knows the original of: what a batch is about to change must be swung to it
-     * all the same.
+     * A record that the snapshot sees is merged twice. Its key must be repointed to the second copy although a batch is
+     * about to change it.
      */
     @Test
     void snapshotSeesReplacedValuesDespiteConcurrentMerge() throws Exception {
@@ -254,7 +254,7 @@ class BatchVisibilityTest {
                 seen.stream().sorted().toList());
     }
 
-    /** The store stops, and shows all of the batch: it is on the disk, and so the next open finds it. */
+    /** The store stops but shows the whole batch, which is on disk and will be found by the next open. */
     @Test
     void batchIsFullyVisibleIfKeydirRunsOutOfMemory() throws Exception {
         putOldKeys();
@@ -277,7 +277,7 @@ class BatchVisibilityTest {
         assertChanged();
     }
 
-    /** A batch of one record is a plain write, and a plain group needs no overlay. */
+    /** A single-record batch is a plain write, and a group of plain writes needs no overlay. */
     @Test
     void overlayIsRemovedAfterPublishing() {
         store.apply(new Batch().put(key(1), value(1, 1)).put(key(2), value(2, 1)));
@@ -287,7 +287,7 @@ class BatchVisibilityTest {
         assertFalse(store.contains(key(2)));
     }
 
-    /** Keys are read one after the other, always in the same order: none may be older than the one before it. */
+    /** Keys are always read in the same order, and none may be older than the previous one. */
     @Tag("proof")
     @Test
     void noReaderSeesPartOfABatch() throws Exception {
@@ -327,7 +327,7 @@ class BatchVisibilityTest {
     }
 
     private void applyTo(int keys, int number) {
-        // Now and then a group of its own.
+        // Occasionally make the batch large enough for its own group.
         int length = number % 32 < 2 ? 1 + WriteRequest.LARGE / keys : number % 40;
         Batch batch = new Batch();
         for (int i = 0; i < keys; i++) {
@@ -353,10 +353,7 @@ class BatchVisibilityTest {
         }
     }
 
-    /**
-     * Amounts are moved between accounts; whoever finds that all accounts had their versions at one moment finds the
-     * whole sum.
-     */
+    /** A reader that verifies all account versions at one instant must see the full total. */
     @Test
     void concurrentTransfersPreserveTheTotal() throws Exception {
         int accounts = 6;

@@ -127,7 +127,7 @@ class BatchesTest {
         }
     }
 
-    /** It stands in for the versions of the batch, and whoever reads the log finds the whole of it. */
+    /** This keeps a batch's versions consecutive, and the log holds the whole batch. */
     @Test
     void deleteOfAbsentKeyAlsoGetsAVersion() {
         BatchResult result = store.apply(new Batch().delete(key(1)).put(key(2), value(2)));
@@ -182,7 +182,7 @@ class BatchesTest {
         assertRefused(0, store.apply(new Batch().require(key(3), Stave.NO_VERSION)));
     }
 
-    /** Conditions are about the state before the batch, wherever they stand in it. */
+    /** Conditions apply to the state before the batch, regardless of their position in it. */
     @Test
     void conditionsDoNotSeeTheWritesOfTheirBatch() {
         assertTrue(store.apply(new Batch().put(key(1), value(1)).require(key(1), Stave.NO_VERSION))
@@ -235,7 +235,7 @@ class BatchesTest {
 
     @Test
     void batchOfAnyLengthIsOneAppend() throws Exception {
-        reopen(OPTIONS.segmentLength(1 << 20)); // too short for zeros ahead, which would be writes too
+        reopen(OPTIONS.segmentLength(1 << 20)); // too short for zero fills, which would count as writes
         store.put(key(0), value(0));
         for (int length : new int[] {10, 2000, 40_000}) {
             Batch batch = new Batch();
@@ -252,7 +252,7 @@ class BatchesTest {
         }
     }
 
-    /** At the lengths where a batch becomes a group of its own, and where that no longer fits into a usual buffer. */
+    /** Covers the lengths at which a batch gets its own group and outgrows a standard buffer. */
     @Test
     void batchesAroundSizeThresholdsBehaveTheSame() throws Exception {
         int overhead = 2 * (20 + key(1).length);
@@ -348,7 +348,6 @@ class BatchesTest {
         }
     }
 
-    /** What a batch leaves in the figures is what its writes would leave one by one. */
     @Test
     void statsMatchThoseOfIndividualWrites(@TempDir Path elsewhere) {
         try (Stave other = Stave.open(elsewhere)) {
@@ -375,7 +374,7 @@ class BatchesTest {
         }
     }
 
-    /** Batches take turns with the memory that they are copied to. */
+    /** Batches are copied into a reused buffer. */
     @Test
     void reusedBufferLeaksNoDataOfAnEarlierBatch() {
         int[] lengths = {4000, 300, 3000, 10_000, 301, 299, 2000};

@@ -42,7 +42,7 @@ class CommitDelayTest {
         }
     }
 
-    /** A group of so many, none of whom has come back yet. */
+    /** Completes a group of this many writers, none of which has returned yet. */
     private void groupEnds(int writers) {
         for (int i = 0; i < writers; i++) {
             commitDelay.joined();

@@ -80,7 +80,7 @@ class ForceFailureTest {
         directory.fail(FileOp.FORCE, names, cause);
     }
 
-    /** Every kind of write is refused, with the cause of the first failure, and every read answered. */
+    /** Asserts that every kind of write fails with the first failure's cause, and that reads succeed. */
     private void assertStopped() {
         List<Executable> writes = List.of(
                 () -> store.put(OTHER, LOST),
@@ -110,7 +110,7 @@ class ForceFailureTest {
         return root;
     }
 
-    /** After a reopen all that was acknowledged is there, and writing goes on. */
+    /** Asserts that after a reopen all acknowledged writes are present and new writes succeed. */
     private void assertHealedByReopening() throws Exception {
         close();
         assertEquals(0, directory.mappings());
@@ -133,7 +133,7 @@ class ForceFailureTest {
         assertHealedByReopening();
     }
 
-    /** The next force would succeed, while the data is gone. */
+    /** The next fsync would succeed although the data is lost. */
     @Test
     void failedFsyncIsNeverRetried() throws Exception {
         GateDirectory.Rule rule = directory.fail(FileOp.FORCE, GateDirectory::segment, cause);
@@ -182,7 +182,7 @@ class ForceFailureTest {
         assertHealedByReopening();
     }
 
-    /** Nothing is written any more when a force in the background fails, so only the close is left to report it. */
+    /** If no write follows a failed background fsync, only close can report it. */
     @Test
     void closeReportsAnUnobservedFsyncFailure() throws Exception {
         for (Durability later : List.of(Durability.interval(Duration.ofMillis(1)), Durability.OS)) {
@@ -195,7 +195,7 @@ class ForceFailureTest {
         }
     }
 
-    /** The same with a sync marker that was appended without a call. */
+    /** As above, for a sync marker appended in the background. */
     @Test
     void closeReportsFailedUndoOfASyncMarker() throws Exception {
         close();
@@ -234,7 +234,7 @@ class ForceFailureTest {
         failForces(GateDirectory::segment);
         Background.await(() -> {
             try {
-                // Rolls until the sealer meets the failure, or the creation of a segment does.
+                // Roll until the sealer or a segment creation hits the failure.
                 store.put(KEY, VALUE);
                 store.put(LOST, new byte[3000]);
                 return false;

@@ -55,7 +55,7 @@ class GroupQueueTest {
         assertNotSame(records.buffer(), large().buffer());
     }
 
-    /** Or a store that is full of waiting writes could not even fail them when there is no memory. */
+    /** Otherwise a store that is out of memory could not even fail its queued writes. */
     @Test
     void leaderAlwaysHasABufferForTheNextGroup() {
         assertNull(groups.spare());

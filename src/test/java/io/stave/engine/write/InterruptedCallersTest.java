@@ -60,7 +60,7 @@ class InterruptedCallersTest {
         return ("key " + i).getBytes(UTF_8);
     }
 
-    /** Runs the call with the flag set, and takes the flag away. */
+    /** Runs the call with the interrupt flag set, then checks and clears the flag. */
     private static <T> T interrupted(java.util.concurrent.Callable<T> call) throws Exception {
         Thread.currentThread().interrupt();
         T result = call.call();
@@ -110,7 +110,7 @@ class InterruptedCallersTest {
         }
     }
 
-    /** Interrupted in the middle of a force, of a wait for one, and of a wait for room. */
+    /** Interrupts writers during an fsync, while waiting for one, and while waiting for space. */
     @Test
     void writerInterruptedWhileWaitingGetsItsResult() throws Exception {
         store.put(KEY, VALUE);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(QuietLog.class)
 class LeaderFailureTest {
 
-    /** Too much to share a group. */
+    /** Too large to share a group. */
     private static final int LARGE = 2 << 20;
 
     private static final byte[] KEY = {1};
@@ -57,7 +57,7 @@ class LeaderFailureTest {
         Background.start(store::close).join();
     }
 
-    /** Nothing that a store meets breaks a leader there: so it loses what it commits with. */
+    /** No real failure breaks a leader at this point, so this nulls its {@code groupCommit}. */
     static void breakCommits(Stave store) throws ReflectiveOperationException {
         Field components = store.getClass().getDeclaredField("components");
         components.setAccessible(true);

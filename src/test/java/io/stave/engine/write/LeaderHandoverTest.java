@@ -51,7 +51,7 @@ class LeaderHandoverTest {
         Background.start(store::close).join();
     }
 
-    /** Two writers, of whom the second waits while the first writes, and what to open for the first one to go on. */
+    /** A leader blocked in its write, a second writer waiting behind it, and the gate that releases the leader. */
     private record WriterPair(Background<Long> first, Background<Long> second, Gate writing) {}
 
     private WriterPair write(Durability leading, Durability following, int length) throws Exception {
@@ -85,7 +85,7 @@ class LeaderHandoverTest {
         assertLeft(write(Durability.OS, Durability.SYNC, 10));
     }
 
-    /** Those whom he wakes come back, and want the next force. */
+    /** The writers that the leader wakes will return, and want to join the next fsync. */
     @Test
     void leaderStopsAfterItsOwnFsync() throws Exception {
         assertLeft(write(Durability.SYNC, Durability.OS, 10));

@@ -66,7 +66,7 @@ class PendingConditionsTest {
         long run();
     }
 
-    /** Runs the call and waits until its force is held. */
+    /** Starts the call and waits until it blocks in its fsync. */
     private Background<Long> committing(Call call) throws InterruptedException {
         gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         Background<Long> running = Background.run(call::run);
@@ -74,7 +74,7 @@ class PendingConditionsTest {
         return running;
     }
 
-    /** Runs the call and waits until it waits for a group; it must not be answered before. */
+    /** Starts the call and waits until it blocks on a group; it must not complete first. */
     private Background<Long> waiting(Call call) {
         Background<Long> running = Background.run(call::run).awaitParkedOn(WriteRequest.class);
         assertFalse(running.done());
@@ -202,7 +202,7 @@ class PendingConditionsTest {
         assertTrue(store.compareAndSet(KEY, Stave.NO_VERSION, value(4)) > second);
     }
 
-    /** A version is read before the lock is taken; if the key moves in between the writer looks again. */
+    /** A version is read before taking the lock, and read again if the key has moved by then. */
     @Test
     void versionIsReadAgainAfterConcurrentMergeOrWrite() throws Exception {
         long version = store.put(KEY, value(1), OS);

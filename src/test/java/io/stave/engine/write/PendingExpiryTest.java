@@ -64,7 +64,7 @@ class PendingExpiryTest {
         long run();
     }
 
-    /** Runs the call and waits until its force is held. */
+    /** Starts the call and waits until it blocks in its fsync. */
     private Background<Long> committing(Call call) throws InterruptedException {
         gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         Background<Long> running = Background.run(call::run);
@@ -137,7 +137,7 @@ class PendingExpiryTest {
         assertNull(store.get(KEY));
     }
 
-    /** The expiry of a record is read before the lock is taken: nobody waits for it (I11). */
+    /** A record's expiry is read before taking the lock, so no other writer waits for it (I11). */
     @Test
     void deleteReadingARecordBlocksNoOtherWriter() throws Exception {
         store.put(KEY, VALUE, SECOND);
@@ -152,7 +152,7 @@ class PendingExpiryTest {
         assertNull(store.get(KEY));
     }
 
-    /** The record was read, and then another took its place: it is read again. */
+    /** If the record is replaced after it was read, the new one is read. */
     @Test
     void deleteEvaluatesAConcurrentlyWrittenRecord() throws Exception {
         store.put(KEY, VALUE, SECOND);

@@ -71,7 +71,7 @@ class SyncDurabilityTest {
         return directory.count(FileOp.FORCE, GateDirectory::segment);
     }
 
-    /** The segment is there, so that from now on a force is that of a group. */
+    /** Creates the segment first, so that all later fsyncs belong to write groups. */
     private GateDirectory.Gate holdForces() {
         store.put("first".getBytes(UTF_8), value(0));
         return directory.hold(FileOp.FORCE, GateDirectory::segment);
@@ -131,7 +131,7 @@ class SyncDurabilityTest {
         assertEquals(put.get(10, TimeUnit.MINUTES), store.getEntry(KEY).version());
     }
 
-    /** The writers behind a held force gather: one more force is enough for all of them. */
+    /** Writers queue behind a blocked fsync, and one more covers them all. */
     @Test
     void concurrentWritersShareOneFsync() throws Exception {
         GateDirectory.Gate gate = holdForces();
@@ -158,7 +158,7 @@ class SyncDurabilityTest {
         assertEquals(held + 1, forces());
     }
 
-    /** A weaker write in the same group waits for the stronger one: the group is published in one go. */
+    /** A group is published as a whole, so a less durable write waits for a more durable one in it. */
     @Test
     void osWriteInASyncedGroupIsPublishedInOrder() throws Exception {
         GateDirectory.Gate gate = holdForces();
@@ -176,7 +176,7 @@ class SyncDurabilityTest {
         assertEquals(held + 1, forces(), "whatever is weaker behind it, the strong one is forced");
     }
 
-    /** A weak write that comes while a strong one of the same key is forced must not be published before it. */
+    /** An OS write that arrives while a SYNC write of the same key is being synced must not be published first. */
     @Test
     void osWriteDoesNotOvertakeASyncWrite() throws Exception {
         GateDirectory.Gate gate = holdForces();
@@ -191,10 +191,7 @@ class SyncDurabilityTest {
         assertArrayEquals(value(2), store.get(KEY));
     }
 
-    /**
-     * Its own segment could be forced, but an earlier one is not yet: a record is never more durable than one before
-     * it.
-     */
+    /** A record is never more durable than an earlier one, so syncing only its own segment is not enough. */
     @Test
     void fsyncCoversAllEarlierSegments() throws Exception {
         close();
@@ -206,7 +203,7 @@ class SyncDurabilityTest {
         GateDirectory.Gate gate = directory.hold(FileOp.FORCE, "0000000000000001.seg"::equals);
         store.put(OTHER, new byte[4000]);
         store.put(OTHER, new byte[4000]);
-        gate.awaitArrivals(1); // the one who seals it
+        gate.awaitArrivals(1); // the sealer
         Background<Long> put = Background.run(
                         () -> store.put(KEY, value(1), WriteOptions.defaults().durability(Durability.SYNC)))
                 .awaitWaiting();
@@ -252,7 +249,7 @@ class SyncDurabilityTest {
         assertEquals(before + 2, forces());
     }
 
-    /** Inline, where a deadline is looked at once: when it is set. */
+    /** An inline store checks a deadline only once, when it is set. */
     @Test
     void intervalDurabilitySyncsPendingWrites() throws Exception {
         close();
@@ -270,7 +267,7 @@ class SyncDurabilityTest {
         assertEquals(before + 2, forces());
     }
 
-    /** Acknowledged at once, while the force of the interval is still running, and forced by the next. */
+    /** Such writes are acknowledged immediately, while the interval's fsync is still running. */
     @Test
     void writesDuringIntervalFsyncAreSyncedByTheNext() throws Exception {
         close();

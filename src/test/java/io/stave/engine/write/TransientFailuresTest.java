@@ -65,7 +65,7 @@ class TransientFailuresTest {
         Random random = new Random(7);
         directory.rule((act, name, position, length) -> {
             if (act == FileOp.FORCE) {
-                undoing.set(false); // the last thing that an undo does
+                undoing.set(false); // the last step of an undo
             } else if (act == FileOp.WRITE && GateDirectory.segment(name) && position > 0) {
                 failSometimes(random, length);
             }
@@ -91,11 +91,11 @@ class TransientFailuresTest {
             }
         }
         failures.incrementAndGet();
-        undoing.set(true); // even if nothing of this write was: earlier pieces of a large value were
+        undoing.set(true); // even if this write wrote nothing, earlier pieces of a large value did
         throw new TornWrite(torn, new NoSpaceException("a segment", null));
     }
 
-    /** One thread's keys and what they must hold. */
+    /** One thread's keys and their expected values. */
     private final class Writer {
         private final int thread;
         private final Random random;
@@ -106,7 +106,7 @@ class TransientFailuresTest {
             this.random = new Random(thread);
         }
 
-        /** Goes on until enough appends have failed, for how many there are depends on how writes share them. */
+        /** Continues until enough appends have failed, since their number depends on how writes are grouped. */
         void run(int calls, int failed) throws Exception {
             for (int i = 0; i < calls || failures.get() < failed; i++) {
                 String name = thread + " " + random.nextInt(KEYS);
@@ -120,13 +120,13 @@ class TransientFailuresTest {
                         expected.put(name, null);
                     }
                 } catch (StoreFullException e) {
-                    // Then nothing has changed.
+                    // A failed write changes nothing.
                 }
                 assertArrayEquals(expected.get(name), store.get(key), "call " + i + " on " + name);
             }
         }
 
-        /** Returns whether the key has the value now; else it is absent. */
+        /** Returns true if the key now has the value, and false if it is absent. */
         private boolean apply(String name, byte[] key, byte[] value) throws Exception {
             WriteOptions how =
                     WriteOptions.defaults().durability(random.nextInt(4) == 0 ? Durability.SYNC : Durability.OS);
@@ -180,7 +180,7 @@ class TransientFailuresTest {
                     store.merge();
                     store.sync();
                 } catch (StoreFullException e) {
-                    // The copies had no room.
+                    // No space for the merge output.
                 }
             }
         });
@@ -190,7 +190,7 @@ class TransientFailuresTest {
         stop.set(true);
         merger.join();
         check(store, writers);
-        // The very last append is written in full and fails all the same.
+        // The last append is written completely but still fails.
         failWhole.set(true);
         assertThrows(StoreFullException.class, () -> store.put("0 0".getBytes(UTF_8), "failed".getBytes(UTF_8)));
         Path copy = copyOfTheFiles();
@@ -204,7 +204,7 @@ class TransientFailuresTest {
         }
     }
 
-    /** What the next process finds after a kill; what is done in the background is held meanwhile. */
+    /** Copies the files as a kill would leave them, while background work is blocked. */
     private Path copyOfTheFiles() throws IOException {
         GateDirectory.Gate deletes = directory.hold(FileOp.DELETE, name -> true);
         GateDirectory.Gate renames = directory.hold(FileOp.RENAME, name -> true);
@@ -214,7 +214,7 @@ class TransientFailuresTest {
                 try {
                     Files.copy(file, copy.resolve(file.getFileName()));
                 } catch (NoSuchFileException e) {
-                    // Its deletion was under way already.
+                    // Its deletion was already in progress.
                 }
             }
         }

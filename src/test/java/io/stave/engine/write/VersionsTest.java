@@ -82,7 +82,7 @@ class VersionsTest {
         }
     }
 
-    /** Increments by compare-and-set, some forced and some not; none is lost, none counted twice. */
+    /** Increments with compare-and-set and mixed durability; none may be lost or counted twice. */
     @Test
     void concurrentCountersAreExact() throws Exception {
         int counters = 3;
@@ -107,7 +107,6 @@ class VersionsTest {
         assertEquals(THREADS * increments, sum);
     }
 
-    /** Exactly one wins, each time the key becomes absent. */
     @Test
     void exactlyOneConcurrentPutIfAbsentWins() throws Exception {
         Set<Long> versions = java.util.Collections.synchronizedSet(new HashSet<>());
@@ -132,7 +131,7 @@ class VersionsTest {
         assertEquals(0, store.stats().keys());
     }
 
-    /** A reader never sees a key go back, and sees at least what was acknowledged before. */
+    /** A reader never sees a key's version decrease, and sees at least what was acknowledged before the read. */
     @Test
     void versionsOfAKeyAreMonotonic() throws Exception {
         int keys = 4;
@@ -173,7 +172,7 @@ class VersionsTest {
         }
     }
 
-    /** Later writes have larger versions, whoever makes them. */
+    /** Later writes have higher versions, across all threads. */
     @Test
     void versionsRespectRealTimeOrder() throws Exception {
         long[] newest = new long[1];

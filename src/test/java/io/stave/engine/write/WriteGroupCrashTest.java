@@ -38,7 +38,7 @@ class WriteGroupCrashTest {
     private final History history = new History();
     private final List<CompletableFuture<Long>> answers = new ArrayList<>();
 
-    /** Each fifth write deletes what the one before has put. */
+    /** Every fifth write deletes the key that the previous one put. */
     private static boolean deletes(int i) {
         return i % 5 == 4;
     }
@@ -55,7 +55,7 @@ class WriteGroupCrashTest {
         return deletes(i) ? null : Keys.value(10 + i, 20 + 9 * i);
     }
 
-    /** Holds the force of a group of puts and deletes behind one that was forced; returns what to open then. */
+    /** Blocks the fsync of a group of puts and deletes that follows a synced one, and returns the gate. */
     private Gate gather() throws InterruptedException {
         byte[] first = Keys.value(1, 30);
         history.applied(0, first, store.put(Keys.key(0), first));
@@ -73,7 +73,7 @@ class WriteGroupCrashTest {
         history.allDurable();
         followers.awaitArrivals(1);
         for (int i = 0; i < GROUP; i++) {
-            history.applied(number(i), value(i), 3 + i); // versions are counted
+            history.applied(number(i), value(i), 3 + i); // versions are consecutive
         }
         return followers;
     }

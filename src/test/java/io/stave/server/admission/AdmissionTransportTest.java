@@ -24,7 +24,7 @@ class AdmissionTransportTest {
 
     private static final int LENGTH = 1 << 20;
 
-    /** Counts what is read before others have their turn. */
+    /** Records the most that is read before the event loop moves on to other connections. */
     private static final class Reader extends ChannelInboundHandlerAdapter {
         private final CompletableFuture<Integer> most = new CompletableFuture<>();
         private int inTurn;
@@ -49,7 +49,7 @@ class AdmissionTransportTest {
         }
     }
 
-    /** From the first one on: Netty goes on to read a connection as it has begun. */
+    /** The limit must apply from the first burst, because Netty keeps a connection's initial read strategy. */
     @Test
     void largeBurstsAreReadIncrementally() throws Exception {
         ConnectionLimiter connections = new ConnectionLimiter(10, List.of(), new SimpleMeterRegistry());

@@ -49,7 +49,7 @@ class ConnectionLimitTest {
         }
     }
 
-    /** A spare place is lost if the request takes some milliseconds, as it may on a busy machine: so three tries. */
+    /** Tries three times: a probe slot is lost if the request takes a few milliseconds, as it may under load. */
     private String get(int port, String path) {
         return get(port, path, "*/*");
     }
@@ -66,7 +66,7 @@ class ConnectionLimitTest {
         return answer;
     }
 
-    /** The silent ones have sent half a request, every other one. */
+    /** Opens uploading and idle connections. Every other idle one has sent half a request. */
     private void hold(int port, int uploads, int silent) throws IOException {
         for (int i = 0; i < uploads; i++) {
             connect(port).getOutputStream().write(UPLOAD.getBytes(ISO_8859_1));

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that a plaintext port detects HTTP/1.1 or HTTP/2 from the client's first bytes. */
 class Http2DetectorTest {
 
-    /** What a client begins with, and settings that change nothing. */
+    /** The client connection preface, followed by an empty SETTINGS frame. */
     private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0";
 
-    /** Frames have 9 bytes before what they hold; the fourth is their type. */
+    /** The offset of the type in the 9-byte frame header. */
     private static final int TYPE = 3;
 
     private static final int SETTINGS = 4;
@@ -55,7 +55,7 @@ class Http2DetectorTest {
         return socket;
     }
 
-    /** Sends some bytes alone, and the others when the first have most probably been read. */
+    /** Sends the first bytes separately, and the rest once the server has most likely read them. */
     private static InputStream send(Socket socket, String text, int first) throws Exception {
         byte[] bytes = text.getBytes(ISO_8859_1);
         socket.getOutputStream().write(bytes, 0, first);
@@ -64,7 +64,7 @@ class Http2DetectorTest {
         return socket.getInputStream();
     }
 
-    /** Asks for a key that is not there until somebody was silent for long enough to make room. */
+    /** Requests a missing key until another connection has been idle long enough to be evicted. */
     private String askUntilServed() throws Exception {
         String answer = REFUSED;
         while (answer.equals(REFUSED)) {
@@ -140,10 +140,10 @@ class Http2DetectorTest {
         String get = ("GET /kv/big" + host + "\r\n").repeat(20);
         List<Socket> greedy = new ArrayList<>();
         try {
-            while (greedy.size() < 4) { // more than there are places
+            while (greedy.size() < 4) { // more than the connection limit
                 Socket next = connect();
                 if (new String(send(next, get, 3).readNBytes(12), ISO_8859_1).equals(REFUSED)) {
-                    next.close(); // nobody was silent for long enough
+                    next.close(); // no connection has been idle long enough
                 } else {
                     greedy.add(next);
                 }

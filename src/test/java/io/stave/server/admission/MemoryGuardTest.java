@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that a process that runs out of memory exits, regardless of its JVM flags. */
 class MemoryGuardTest {
 
-    /** A server beside which something takes all memory and keeps it. */
+    /** A server whose process leaks the entire heap. */
     static final class Leak {
         private static final List<byte[]> ALL = new ArrayList<>();
 
@@ -39,7 +39,7 @@ class MemoryGuardTest {
         }
     }
 
-    /** A server with a client, for whom something holds most of the memory until he is gone. */
+    /** A server in which most of the heap is retained until its client disconnects. */
     static final class Hoard {
         public static void main(String[] arguments) throws IOException {
             Server server = TestServer.in(Path.of(arguments[0])).start();

@@ -34,7 +34,7 @@ abstract class BackupContract {
     @TempDir
     Path directory;
 
-    /** Where the files of the target lie on this machine, each with a name that contains its own. */
+    /** The local directory with the target's files. Each local file name contains the name in the target. */
     abstract Path root();
 
     abstract String address();
@@ -43,7 +43,7 @@ abstract class BackupContract {
         return Repository.open(address(), true);
     }
 
-    /** A server whose checkpoint is what the test has written. */
+    /** A fake server whose checkpoint consists of the files that the test wrote. */
     final class Node implements Checkpoint.Source {
 
         private final String name;
@@ -99,7 +99,7 @@ abstract class BackupContract {
         return files;
     }
 
-    /** Lets time pass for what is in the target. */
+    /** Backdates the files in the target. */
     final void age(Duration time) throws IOException {
         try (Stream<Path> all = Files.walk(root())) {
             for (Path file : all.filter(Files::isRegularFile).toList()) {
@@ -200,7 +200,7 @@ abstract class BackupContract {
         assertEquals("one", restored(first).get("store/1.seg"));
     }
 
-    /** The disk or the connection may have been at fault, and there may be no other backup. */
+    /** The disk or connection may have been at fault, and there may be no other backup. */
     @Test
     void fileOnceFoundDamagedIsCheckedAgain() throws IOException {
         Node node = new Node("a", SERVER).write("1.seg", "one");
@@ -251,7 +251,7 @@ abstract class BackupContract {
         assertEquals("one", restored(next).get("store/1.seg"));
     }
 
-    /** Of a target that takes nothing any more, for the backup that did not fit is not the last one. */
+    /** The target rejects all writes, because more backups will follow the one that did not fit. */
     @Test
     void fullTargetDropsExpiredBackupsButNotTheNewestGoodOne() throws IOException {
         Duration hour = Duration.ofHours(1);
@@ -268,7 +268,7 @@ abstract class BackupContract {
         assertEquals(Map.of("store/1.seg", "two"), restored(good));
     }
 
-    /** Makes a backup that has no space, so that old ones go. */
+    /** Runs a backup that fails for lack of space, which triggers the deletion of old ones. */
     void backToFullTarget() {
         try (Repository repository = Repository.open(address(), false)) {
             BackupException full = new BackupException(Reason.FULL, "no space left");
@@ -284,7 +284,7 @@ abstract class BackupContract {
         }
     }
 
-    /** Has the target take nothing from now on, where a test can do that. */
+    /** Makes the target reject all further writes, if the implementation allows that. */
     void fill() {}
 
     @Test
@@ -380,7 +380,7 @@ abstract class BackupContract {
             assertThrows(BackupException.class, () -> BackupRestorer.run(repository, backup, data, QUIET));
             assertTrue(BackupRestorer.isIncomplete(data));
             Files.write(lost, content);
-            // Of a power cut, and of another backup that somebody began to restore.
+            // Leftovers from a power loss and from an interrupted restore of another backup.
             Files.writeString(data.resolve("restoring/store/1.seg"), "eno");
             Files.writeString(data.resolve("restoring/store/3.seg"), "three");
             BackupRestorer.run(repository, backup, data, QUIET);

@@ -25,7 +25,7 @@ class BackupSchedulerTest {
 
     private static final Duration HOUR = Duration.ofHours(1);
 
-    /** Who was asked for a checkpoint. */
+    /** The nodes that were asked for a checkpoint. */
     private final BlockingQueue<String> asked = new LinkedBlockingQueue<>();
 
     @TempDir
@@ -53,7 +53,7 @@ class BackupSchedulerTest {
         return new Member(name, leads, Files.createDirectories(directory.resolve(name)), asked);
     }
 
-    /** A backup by a node, so long ago. */
+    /** Records a backup of the given age by a node. */
     private void backup(String node, Duration ago) throws IOException {
         try (Repository repository = Repository.open(target(), true)) {
             Backup backup = new Backup(Instant.now().minus(ago), "0123abcd", node, "", 1, HOUR, List.of());
@@ -66,7 +66,7 @@ class BackupSchedulerTest {
         return directory.resolve("target").toString();
     }
 
-    /** Starts three nodes, of which {@code b} leads, and waits for the first that makes a backup. */
+    /** Starts three nodes with {@code b} as leader, and returns the first one to run a backup. */
     private String next() throws Exception {
         List<BackupScheduler> schedules = new ArrayList<>();
         try {
@@ -109,7 +109,7 @@ class BackupSchedulerTest {
         assertEquals("a", next());
     }
 
-    /** An answer may be called off, and a class not be found whose jar was replaced. */
+    /** A future may be cancelled, or a class may be missing after its jar was replaced. */
     @Test
     @Timeout(600)
     void scheduleSurvivesAnyFailure() throws Exception {
@@ -138,7 +138,7 @@ class BackupSchedulerTest {
         }
     }
 
-    /** Whoever closes a server may remove the target's disk next. */
+    /** The operator may unmount the target right after stopping the server. */
     @Test
     void closeStopsTheBackupThread() throws Exception {
         next();
@@ -159,14 +159,14 @@ class BackupSchedulerTest {
         }
     }
 
-    /** Its disk may have been taken away; another directory in its place would look well. */
+    /** Its disk may have been unmounted; a new directory in its place would look healthy. */
     @Test
     @Timeout(600)
     void vanishedTargetIsNotReinitialized() throws Exception {
         Duration second = Duration.ofSeconds(1);
         try (BackupScheduler schedule =
                 BackupScheduler.start(new BackupScheduler.Plan(target(), second, HOUR), member("a", true))) {
-            while (!(schedule.age() < HOUR.toSeconds())) { // also if it is not a number yet
+            while (!(schedule.age() < HOUR.toSeconds())) { // also while it is still NaN
                 Thread.onSpinWait();
             }
             Files.move(directory.resolve("target"), directory.resolve("elsewhere"));
@@ -177,7 +177,7 @@ class BackupSchedulerTest {
         assertFalse(Files.exists(directory.resolve("target")));
     }
 
-    /** As a disk of the network whose server is gone: the thread that reads there cannot say so. */
+    /** Simulates a network mount whose server is down: the blocked thread cannot report the failure. */
     @Test
     @Timeout(600)
     void unresponsiveTargetCountsAsAFailure() throws Exception {
@@ -191,7 +191,7 @@ class BackupSchedulerTest {
             }
             assertTrue(schedule.problem().contains("no progress"), schedule.problem());
             assertEquals(1, schedule.failures());
-            Files.writeString(pipe, "Backups of Stave, format 1\n"); // lets it go on
+            Files.writeString(pipe, "Backups of Stave, format 1\n"); // unblocks the reader
         }
     }
 }

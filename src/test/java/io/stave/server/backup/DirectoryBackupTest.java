@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 /** Tests backups to a directory, and the layout that all targets share. */
 class DirectoryBackupTest extends BackupContract {
 
-    /** As the first release has written it. Every later one has to read it. */
+    /** Written by the first release. Every later release must be able to read it. */
     private static final Path RELEASED = Path.of("src/test/resources/io/stave/server/backup/format-1");
 
     private static final Path SHARDS = Path.of("src/test/resources/io/stave/server/backup/format-1-shards.zip");
@@ -67,7 +67,7 @@ class DirectoryBackupTest extends BackupContract {
         }
     }
 
-    /** Each shard still had the keys of the other one too, with values that were old by then. */
+    /** Each shard still contained the other shard's keys, with stale values. */
     @Test
     void firstReleaseShardsAreMergedIntoOneStore() throws IOException {
         try (InputStream archive = Files.newInputStream(SHARDS);
@@ -80,7 +80,7 @@ class DirectoryBackupTest extends BackupContract {
         }
         try (Repository repository = Repository.open(address(), false)) {
             Backup backup = repository.read(repository.find(null));
-            // Somebody began with another backup, and has all shards of that.
+            // An interrupted restore of another backup has already merged all of its shards.
             List<String> united = new ArrayList<>(List.of("another"));
             backup.shards().forEach(shard -> united.add(shard.directory()));
             Files.write(
@@ -120,7 +120,7 @@ class DirectoryBackupTest extends BackupContract {
         assertEquals(List.of(), list());
     }
 
-    /** A directory in its place cannot be read either, as a file on a bad place of the disk. */
+    /** A directory in place of the file simulates a bad sector: neither can be read. */
     @Test
     void unreadableFileAffectsOnlyBackupsThatUseIt() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
@@ -153,7 +153,7 @@ class DirectoryBackupTest extends BackupContract {
         assertEquals("nobody", Files.getOwner(data.resolve("store")).getName());
     }
 
-    /** With the usual umask every user of the machine could read them. */
+    /** With the usual umask they would be world-readable. */
     @Test
     void backupsAndRestoredFilesAreOwnerOnly() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
@@ -188,7 +188,7 @@ class DirectoryBackupTest extends BackupContract {
         return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
     }
 
-    /** Else a backup could write anywhere on the machine where it is restored. */
+    /** Otherwise, restoring a backup could write anywhere on the machine. */
     @Test
     void pathsOutsideTheDataDirectoryAreRejected() {
         for (String path : List.of("../x", "/x", "store/../../x", "")) {
@@ -197,7 +197,7 @@ class DirectoryBackupTest extends BackupContract {
         }
     }
 
-    /** Whatever it has lost may be needed. */
+    /** The lost entries may refer to any of the files. */
     @Test
     void damagedManifestIsReportedAndKeepsAllFiles() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
@@ -261,7 +261,7 @@ class DirectoryBackupTest extends BackupContract {
         }
     }
 
-    /** The next sweep of anybody may take them. */
+    /** Any node's next garbage collection may delete them. */
     @Test
     void filesOfDeletedBackupsAreNotReused() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
@@ -273,7 +273,7 @@ class DirectoryBackupTest extends BackupContract {
         assertEquals(1, back(node).files());
     }
 
-    /** Likewise. */
+    /** These may be garbage-collected at any time too. */
     @Test
     void filesOfExpiredBackupsAreNotReused() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
@@ -306,7 +306,7 @@ class DirectoryBackupTest extends BackupContract {
         assertEquals(List.of(old), list());
     }
 
-    /** Somebody may be making another one that relies on the files of the one that was the newest. */
+    /** A backup in progress may be reusing the files of the previously newest one. */
     @Test
     void fullTargetKeepsFilesOfAJustSupersededBackup() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");
@@ -348,7 +348,7 @@ class DirectoryBackupTest extends BackupContract {
         assertEquals("one", Files.readString(known.resolve("store/1.seg")));
     }
 
-    /** Holds a lock until its input ends. */
+    /** Holds a lock until its stdin is closed. */
     static final class Holder {
         private Holder() {}
 
@@ -361,7 +361,7 @@ class DirectoryBackupTest extends BackupContract {
         }
     }
 
-    /** Each would delete what the other one has brought. */
+    /** Each would delete the files that the other has restored. */
     @Test
     void onlyOneProcessRestoresIntoADirectory() throws Exception {
         String id = back(new Node("a", "0123abcd").write("1.seg", "one")).id();
@@ -382,7 +382,7 @@ class DirectoryBackupTest extends BackupContract {
         }
     }
 
-    /** Else a machine that loses power has a backup in its list, or a server, whose files are empty. */
+    /** Otherwise, a power loss could leave a listed backup or a restored server with empty files. */
     @Test
     void filesAreSyncedBeforeTheyAreRenamed() throws IOException {
         Node node = new Node("a", "0123abcd").write("1.seg", "one");

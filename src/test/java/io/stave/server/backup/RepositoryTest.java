@@ -64,7 +64,7 @@ class RepositoryTest {
         assertFalse(isGood());
     }
 
-    /** One that was cut off by a crash may have any bytes, and goes a day later. */
+    /** A file left by a crash may have any content. It is deleted a day later. */
     @Test
     void temporaryFilesAreNotListed() throws IOException {
         Files.move(file(), directory.resolve("files/" + SUM + "-run-1.tmp"));

@@ -119,7 +119,7 @@ class S3BackupTest extends BackupContract {
         assertEquals("two", restored(next.id()).get("store/2.seg"));
     }
 
-    /** For the target a process that was killed is one that sends no more. */
+    /** To the target, a killed process is simply one that stops sending requests. */
     @Test
     @Tag("long")
     void listedBackupsAreRestorableAfterAnyInterruption() throws IOException {
@@ -144,7 +144,7 @@ class S3BackupTest extends BackupContract {
             try (Repository repository = repository()) {
                 assertTrue(repository.list().contains(first));
                 assertEquals(Map.of(), BackupVerifier.run(repository, repository.list(), QUIET));
-                repository.collectGarbage(); // else there would be more and more to list
+                repository.collectGarbage(); // keeps the listing from growing
             }
         }
     }
@@ -175,7 +175,7 @@ class S3BackupTest extends BackupContract {
                 Files.write(directory.resolve("credentials"), credentials).toString());
     }
 
-    /** Servers that are not Amazon's have the bucket in the path, wherever their address stands. */
+    /** Non-AWS servers use path-style addressing, wherever their endpoint is configured. */
     @Test
     void awsCliConfigurationIsAccepted() throws IOException {
         String endpoint = address().replaceFirst(".*endpoint=", "");
@@ -209,7 +209,7 @@ class S3BackupTest extends BackupContract {
                 .endsWith("; ~/.aws has no profile 'default'"));
     }
 
-    /** {@code IsTruncated} alone says whether there is more. */
+    /** Only {@code IsTruncated} indicates whether there are more pages. */
     @Test
     void listingEndsOnlyWhenTheServerSaysSo() throws IOException {
         Node node = node();
@@ -231,7 +231,7 @@ class S3BackupTest extends BackupContract {
         }
     }
 
-    /** The connection may be gone by then, and the second request finds nothing to do. */
+    /** The connection may drop before the response, and the retry then finds no upload to complete. */
     @Test
     void multipartCompletionSurvivesALostResponse() throws IOException {
         Node node = node().write("1.seg", new byte[S3Target.PART_BYTES + 1]);
@@ -258,7 +258,7 @@ class S3BackupTest extends BackupContract {
         }
     }
 
-    /** Whoever takes it for a list of nothing finds no backup that needs the files, and deletes them. */
+    /** An empty listing would mean that no backup needs the files, so they would be deleted. */
     @Test
     void proxyPageIsNotMistakenForAnEmptyListing() throws IOException {
         String id = back(node()).id();

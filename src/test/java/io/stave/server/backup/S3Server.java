@@ -45,7 +45,7 @@ import javax.crypto.spec.SecretKeySpec;
 public final class S3Server implements AutoCloseable {
 
     static {
-        // Else an answer waits 40 ms between its head and its body.
+        // Otherwise, each response stalls for 40 ms between headers and body.
         System.setProperty("sun.net.httpserver.nodelay", "true");
     }
 
@@ -53,9 +53,7 @@ public final class S3Server implements AutoCloseable {
     private static final String KEY = "key";
     private static final String SECRET = "secret";
 
-    /**
-     * What a client of this server needs: nothing of the machine counts, and nobody asks the network for credentials.
-     */
+    /** Client properties that override the machine's configuration and prevent credential lookups over the network. */
     public static final Map<String, String> PROPERTIES = Map.of(
             "aws.accessKeyId", KEY,
             "aws.secretAccessKey", SECRET,
@@ -64,7 +62,7 @@ public final class S3Server implements AutoCloseable {
             "aws.configFile", "/nonexistent",
             "aws.sharedCredentialsFile", "/nonexistent");
 
-    /** What to say with a status that a test wants. */
+    /** The error code to send with an injected status. */
     private static final Map<Integer, String> FAULTS = Map.of(507, "XMinioStorageFull", 401, "RequestTimeTooSkewed");
 
     private static final int PAGE = 10;
@@ -75,19 +73,19 @@ public final class S3Server implements AutoCloseable {
     private final AtomicInteger uploads = new AtomicInteger();
     private final Map<String, Map<String, String>> parts = new ConcurrentHashMap<>();
 
-    /** What to answer a request like {@code PUT files/…} with: a status, or 0 to carry it out. */
+    /** Maps a request like {@code PUT files/…} to an injected status, or to 0 to execute it. */
     public volatile ToIntFunction<String> fault = request -> 0;
 
-    /** How many bytes of the answer to a request are sent before the connection is closed. */
+    /** The number of response bytes to send before closing the connection. */
     public volatile ToIntFunction<String> cut = request -> Integer.MAX_VALUE;
 
-    /** Changes the answer when somebody asks what is there. */
+    /** Rewrites the response to a list request. */
     public volatile UnaryOperator<String> list = answer -> answer;
 
-    /** What to answer when the parts of a file were put together: a status, or 0 for success. */
+    /** The status to return after completing a multipart upload, or 0 for success. */
     public volatile IntSupplier joined = () -> 0;
 
-    /** Starts it on a port of 127.0.0.1; 0 for any that is free. */
+    /** Starts the server on 127.0.0.1. Port 0 picks a free port. */
     public S3Server(Path root, int port) throws IOException {
         this.root = Files.createDirectories(root);
         this.server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
@@ -96,19 +94,19 @@ public final class S3Server implements AutoCloseable {
         server.start();
     }
 
-    /** Runs one for trials by hand. */
+    /** Runs a server for manual testing. */
     public static void main(String[] arguments) throws IOException {
         S3Server server = new S3Server(Path.of(arguments[0]), Integer.parseInt(arguments[1]));
         System.out.println(server.address());
     }
 
-    /** The target for backups. */
+    /** The URL to use as backup target. */
     public String address() {
         return "s3://" + BUCKET + "/prefix?endpoint=http://127.0.0.1:"
                 + server.getAddress().getPort();
     }
 
-    /** The file that an object is. */
+    /** The file that stores an object. */
     Path file(String key) {
         return root.resolve(URLEncoder.encode(key, UTF_8));
     }
@@ -123,7 +121,7 @@ public final class S3Server implements AutoCloseable {
         }
     }
 
-    /** Takes so many bytes and no more. */
+    /** Accepts only a limited number of bytes. */
     private static final class Cut extends FilterOutputStream {
         private int left;
 
@@ -313,7 +311,7 @@ public final class S3Server implements AutoCloseable {
         return parameters;
     }
 
-    /** Signature version 4, as Amazon describes it. */
+    /** Verifies an AWS Signature Version 4. */
     private static void checkSignature(HttpExchange exchange) throws Refusal {
         Map<String, String> fields = Arrays.stream(
                         header(exchange, "Authorization").split("[ ,]+"))

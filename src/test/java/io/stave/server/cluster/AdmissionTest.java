@@ -43,7 +43,7 @@ class AdmissionTest {
 
     @BeforeAll
     static void found() throws Exception {
-        Path data = directory.resolve("data"); // beside it, a node keeps a file too
+        Path data = directory.resolve("data"); // a node also keeps a file next to it
         invitation = Invitation.parse(ClusterBootstrap.create(data, "127.0.0.1:" + NetworkTest.freePort()));
         node = ClusterService.open(data, Map.of());
     }
@@ -53,7 +53,7 @@ class AdmissionTest {
         node.close();
     }
 
-    /** As somebody who has an invitation, and so can tell whom he speaks to. */
+    /** Sends a request as the holder of an invitation, who can therefore authenticate the server. */
     private static Struct ask(String what, Struct fields) throws Exception {
         Endpoint member = invitation.member().getEndpoint();
         try (PeerNetwork stranger = new PeerNetwork(null, invitation.forClient())) {
@@ -87,7 +87,7 @@ class AdmissionTest {
         }
     }
 
-    /** Whoever believed it might switch a voter off. */
+    /** An operator who believed that might shut down a voter. */
     @Test
     void joiningNodeDoesNotReportOthersAsRemoved() throws Exception {
         String founder = "127.0.0.1:" + NetworkTest.freePort();
@@ -107,7 +107,7 @@ class AdmissionTest {
         }
     }
 
-    /** As one that was killed after the others had taken it in, and before it had noted that. */
+    /** Simulates a node that was killed after being admitted but before recording it. */
     @Test
     void nodeRemovedWhileJoiningStaysOut() throws Exception {
         Path first = directory.resolve("first");
@@ -134,11 +134,11 @@ class AdmissionTest {
         try {
             return client.hasLeft(node) || client.remove(node);
         } catch (ServiceException e) {
-            return false; // The leader changes.
+            return false; // The leader is changing.
         }
     }
 
-    /** The connection ends: an answer that refuses would come from whoever carries these out. */
+    /** The connection must be closed: an error response would mean that the request reached its handler. */
     @Test
     void peerWithoutCertificateCanOnlyJoin() {
         for (String request : List.of(

@@ -146,7 +146,7 @@ class ClusterBackupTest {
         }
     }
 
-    /** Restores a backup for a server on its own, the second time without being ended in the middle. */
+    /** Restores a backup as a standalone server: first with an interruption, then to completion. */
     private StandaloneService serve(String id) throws IOException {
         Path data = directory.resolve("restored-" + id);
         try (Repository repository = Repository.open(directory.resolve("target").toString(), false)) {
@@ -174,7 +174,7 @@ class ClusterBackupTest {
         }
     }
 
-    /** Counts up on all nodes until told to stop; returns the last sums. */
+    /** Increments counters on all nodes until stopped, and returns the final values. */
     private List<CompletableFuture<Long>> count(AtomicBoolean over) {
         List<CompletableFuture<Long>> clients = new ArrayList<>();
         for (int i = 0; i < COUNTERS; i++) {
@@ -252,12 +252,12 @@ class ClusterBackupTest {
         }
     }
 
-    /** Makes a backup while one of those stops that store it; returns its name. */
+    /** Runs a backup while one of the participating nodes stops, and returns its name. */
     private String whileANodeStops() throws IOException {
-        var unused = back(1, QUIET); // The last one may be from before the division.
+        var unused = back(1, QUIET); // The last one may predate the split.
         io.stave.server.backup.BackupCreator.Result before = back(1, QUIET);
         assertTrue(before.bytes() < before.backup().bytes() / 2, "only what is new is stored");
-        String first = name(nodes.get(0)); // It may have stored all, if the others had no replica at the first try.
+        String first = name(nodes.get(0)); // It may have stored everything, if its peers had no replica at first.
         String stopped = before.backup().shards().stream()
                 .map(StoredShard::node)
                 .min(Comparator.comparing(first::equals))

@@ -16,7 +16,7 @@ class ClusterBootstrapTest {
     @TempDir
     private Path directory;
 
-    /** As with a disk that was replaced, or is not mounted. */
+    /** Simulates a replaced or unmounted disk. */
     @Test
     void standaloneServerDoesNotStartWhereANodeLostItsData() throws Exception {
         Path data = directory.resolve("data");

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class ClusterChangesTest extends TestNodes {
 
-    /** As long as a test may take, for somebody waits all through a division. */
+    /** As long as the test timeout, because one request waits through an entire split. */
     private static final int WAIT_MILLIS = 300_000;
 
     private static final long TIMEOUT_NANOS = 60_000_000_000L;
@@ -48,7 +48,7 @@ class ClusterChangesTest extends TestNodes {
         return nodes.get(node).changes(new Query(Namespace.DEFAULT, prefix.getBytes(US_ASCII), after, 3, wait));
     }
 
-    /** All that has changed behind a cursor: the last version of each key, negative if it was deleted. */
+    /** Collects all changes after a cursor: the latest version of each key, negated if it was deleted. */
     private String follow(int node, String prefix, String after, Map<String, Long> into) {
         String cursor = after;
         ChangedKeys found;
@@ -71,7 +71,7 @@ class ClusterChangesTest extends TestNodes {
         while (!found.entrySet().containsAll(expected.entrySet()) && System.nanoTime() - began < TIMEOUT_NANOS) {
             cursor = follow(node, prefix, cursor, found);
         }
-        found.keySet().retainAll(expected.keySet()); // the cursor may be a little older than asking for it
+        found.keySet().retainAll(expected.keySet()); // the cursor may slightly predate the request for it
         assertEquals(expected, found);
     }
 
@@ -132,7 +132,7 @@ class ClusterChangesTest extends TestNodes {
         }
         put(1, "later0");
         put(1, "later1");
-        // The other one may be there by now.
+        // The other change may have arrived by now.
         assertEquals("later0", new String(waiting.join().changes().get(0).key(), US_ASCII));
         expected.keySet().removeIf(key -> !key.startsWith("key"));
         restart(2);
@@ -169,7 +169,7 @@ class ClusterChangesTest extends TestNodes {
 
     @Test
     void standaloneCursorStaysValidInACluster(@TempDir Path temporary) throws Exception {
-        Path alone = Files.createDirectory(temporary.resolve("data")); // A node writes a note beside it.
+        Path alone = Files.createDirectory(temporary.resolve("data")); // A node writes a file next to it.
         String cursor;
         try (StandaloneService server = StandaloneService.open(alone.resolve("store"), Durability.SYNC, Map.of())) {
             write(server, new Put(key("before"), new byte[1]));
@@ -192,7 +192,7 @@ class ClusterChangesTest extends TestNodes {
                                     found.add((change.deleted() ? "-" : "") + new String(change.key(), US_ASCII)));
                     return true;
                 } catch (CompletionException e) {
-                    assertInstanceOf(ServiceException.class, e.getCause()); // not all have said yet what they know
+                    assertInstanceOf(ServiceException.class, e.getCause()); // not all nodes have reported yet
                     return false;
                 }
             });

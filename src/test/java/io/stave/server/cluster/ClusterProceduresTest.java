@@ -74,7 +74,7 @@ class ClusterProceduresTest {
             return next();
         }
 
-        /** Whoever begins to lead knows nothing of the turns of the one before. */
+        /** A new leader does not know the procedure locks of its predecessor. */
         @Test
         void incrementsApplyExactlyOnceAcrossLeaderChanges() {
             NamespacedKey counter = NamespacedKey.of(Namespace.DEFAULT, "{lead}counter".getBytes(UTF_8));

@@ -40,7 +40,7 @@ class ClusterServiceTest {
         TestNodes.until(() -> hasHashes(0));
     }
 
-    /** A node begins with strings alone, until it knows that all nodes can read hashes. */
+    /** A node supports only strings until it knows that all nodes can read hashes. */
     private static boolean hasHashes(int node) {
         Command change = new AddToField(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[0], 1);
         try {
@@ -68,7 +68,7 @@ class ClusterServiceTest {
         NODES.clear();
     }
 
-    /** What each size of the cluster has in common. */
+    /** The tests shared by all cluster sizes. */
     abstract static class Contract extends ServiceContract {
         @Override
         protected KeyValueService service() {

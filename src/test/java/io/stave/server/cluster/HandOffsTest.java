@@ -64,7 +64,7 @@ class HandOffsTest extends TestNodes {
         return nodes.get(node).handOffs();
     }
 
-    /** No later entry has an earlier time. The time of day may be far ahead of it, where writes have been slow. */
+    /** A lower bound for the time of later entries. The wall clock may be far ahead of it after slow writes. */
     private long logTime() {
         return nodes.get(0).member().replica().time();
     }
@@ -74,14 +74,14 @@ class HandOffsTest extends TestNodes {
         until(() -> nodes.stream().allMatch(ClusterService::acceptsHandOffs));
     }
 
-    /** Waits until each node has asked the others, and knows for how long it has not heard of them. */
+    /** Waits until each node has polled its peers and knows how long they have been unreachable. */
     private void awaitAnswers() {
         until(() -> nodes.stream()
                 .allMatch(node ->
                         node.acceptsHandOffs() && node.members().stream().allMatch(MemberState::answers)));
     }
 
-    /** Has all groups be silent for long, until they are asked again. */
+    /** Makes all groups appear unreachable for a long time, until the next poll. */
     private void waitLong() {
         nanosAhead += TimeUnit.MINUTES.toNanos(1);
     }
@@ -91,7 +91,7 @@ class HandOffsTest extends TestNodes {
         growAndAgree(2);
         run(0, put("changed", "old"));
         run(0, put("deleted", "old"));
-        // What a follower has not applied yet would count as later than the writes that it takes.
+        // Entries that the follower has not applied yet would count as newer than its hand-offs.
         assertEquals("old", get(0, "deleted", Consistency.QUORUM));
         nodes.remove(1).close();
         waitLong();
@@ -114,7 +114,7 @@ class HandOffsTest extends TestNodes {
         assertEquals(0, store(0).refusedCount());
     }
 
-    /** The time of the log stood still while nobody led, when the node that was left alone counted on. */
+    /** Log time stood still without a leader, while the isolated node's clock kept running. */
     @Test
     void writeAfterAFullOutageIsNotOverwritten() throws IOException {
         growAndAgree(3);
@@ -153,7 +153,7 @@ class HandOffsTest extends TestNodes {
     void peerKeepsACopyUntilTheHandOffIsDelivered() throws IOException {
         growAndAgree(2);
         Result taken;
-        do { // again if a leader was asked just then, or the other node is slow
+        do { // retry if a leader was just polled or the other node is slow
             waitLong();
             taken = one(0, put("copied", "v"));
         } while (taken.status() != Status.HANDED_OFF || taken.number() != 2);
@@ -169,13 +169,13 @@ class HandOffsTest extends TestNodes {
         run(0, put("k", "next"));
         assertEquals(0, store(0).waitingCount());
         assertFalse(store(0).refuse(before, "it came later"));
-        assertEquals("next", get(0, "k", Consistency.QUORUM)); // The node may be a follower, which has it only now.
+        assertEquals("next", get(0, "k", Consistency.QUORUM)); // A follower may have only just applied it.
         assertEquals("next", get(0, "k", Consistency.ONE));
     }
 
-    /** The cluster has it, whatever has become of what was kept before. */
+    /** The cluster has the write, regardless of what happened to earlier hand-offs. */
     @Test
-    @Order(Integer.MAX_VALUE) // What was kept before stays on the disk.
+    @Order(Integer.MAX_VALUE) // Earlier hand-offs remain on disk.
     void supersedingWriteDoesNotWaitForTheLocalDisk() {
         until(() -> nodes.get(0).acceptsHandOffs());
         Item unused = store(0).accept("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
@@ -187,14 +187,14 @@ class HandOffsTest extends TestNodes {
     }
 
     @Test
-    @Order(Integer.MAX_VALUE - 1) // The others want two nodes.
+    @Order(Integer.MAX_VALUE - 1) // The other tests need two nodes.
     void rejectedHandOffStaysOnItsNode() throws IOException {
         growAndAgree(3);
         awaitAnswers();
         run(0, put("k", "old"));
         NamespacedKey key = key("k");
         nodes.get(2).network().close();
-        // Else the leader would not note the delete, for no node takes writes so soon.
+        // Otherwise the leader would not record the delete, because no node accepts hand-offs this early.
         until(() -> nodes.subList(0, 2).stream()
                 .allMatch(node -> node.members().stream().anyMatch(member -> !member.answers())));
         until(() -> nodes.subList(0, 2).stream().anyMatch(node -> node.member().isLeader()));
@@ -215,7 +215,7 @@ class HandOffsTest extends TestNodes {
             String node = nodes.get(2).member().self().getEndpoint().toString();
             Item late = client.handOffs(node).get(0);
             assertTrue(late.refusal().contains("later"), late.refusal());
-            // Other tests may have left some on other nodes.
+            // Other tests may have left hand-offs on other nodes.
             until(() -> client.members().stream()
                     .anyMatch(member -> member.node().equals(node) && member.refusedHandOffs() == 1));
             assertTrue(client.decide(node, late, true));
@@ -225,7 +225,7 @@ class HandOffsTest extends TestNodes {
         assertEquals("late", get(0, "k", Consistency.QUORUM));
     }
 
-    /** Each write is on two disks, and the node that has taken them is down when a leader is there again. */
+    /** Each hand-off is on two disks, and the node that accepted them is down when a leader returns. */
     @Test
     @Tag("long")
     void peerDeliversTheHandOffsOfADownNode() throws Exception {
@@ -239,7 +239,7 @@ class HandOffsTest extends TestNodes {
                 Item.of(name, new HandOff(put("a", "late"), now, now, 0)),
                 Item.of(name, new HandOff(put("b", "late"), now, now, 0)));
         run(0, put("b", "next"));
-        awaitSilence(1); // As long as it counts as there, it has said that it keeps nothing.
+        awaitSilence(1); // While it counts as alive, its last report of no hand-offs applies.
         taken.forEach(store(0)::add);
         until(() -> store(0).waitingCount() == 0);
         assertEquals("late", get(0, "a", Consistency.QUORUM));

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the JRaft configuration and the mapping of its status codes. */
 class JRaftUsageTest {
 
-    /** None of these shows before a machine loses power, a leader is cut off, or a node has lost its disk. */
+    /** Mistakes here would surface only after a power loss, a partitioned leader or a lost disk. */
     @Test
     void jraftIsConfiguredSafely(@TempDir Path directory) throws Exception {
         NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
@@ -64,7 +64,7 @@ class JRaftUsageTest {
         return refusal.reason();
     }
 
-    /** Or it would be sent again, and count twice. */
+    /** Otherwise the write would be retried and applied twice. */
     @Test
     void onlyRejectedWritesAreReportedAsNotExecuted() {
         assertEquals(Attempt.retry(), answer(new Status(RaftError.EPERM, "Is not leader.")));

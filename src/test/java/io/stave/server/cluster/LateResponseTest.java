@@ -52,7 +52,7 @@ class LateResponseTest {
     private static final NodeIdentity NODE = CertificateAuthority.create().issue("127.0.0.1");
     private static final NamespacedKey LOCK = NamespacedKey.of(Namespace.DEFAULT, new byte[] {1});
 
-    /** A leader that does what it is asked under versions that grow. */
+    /** A leader that executes every request with increasing versions. */
     private static final class FakeLeader implements RpcProcessor<BytesValue> {
         private final BlockingQueue<Transaction> asked = new LinkedBlockingQueue<>();
         private final StallingLink line;
@@ -98,7 +98,7 @@ class LateResponseTest {
                 long begun = System.nanoTime();
                 client.link(line.near()).ready().get();
                 client.dataLink(line.near()).ready().get();
-                // The client may believe the clock of the other end to be behind by as much.
+                // The client may underestimate the remote clock by this much.
                 long connecting = System.nanoTime() - begun;
 
                 long lifetime = Command.in(1_000);
@@ -110,7 +110,7 @@ class LateResponseTest {
                 line.fail(false);
 
                 long told = taken.get().result().version();
-                // On a busy machine the answer to the renewal is late too, and another one follows.
+                // Under load, the response to the renewal is late too, which triggers another renewal.
                 assertTrue(told >= 2, "the lock was not renewed");
                 assertEquals(leading.version.get(), told, "the version that the lock has now");
                 Transaction renewal = leading.asked.take();

@@ -58,7 +58,7 @@ class LeaderClientTest {
         return refusal.reason();
     }
 
-    /** Or it would be sent again, and count twice. */
+    /** Otherwise the write would be retried and applied twice. */
     @Test
     void lostResponseReportsAnUnknownOutcome() throws IOException {
         Attempt<Outcome> unsendable = Attempt.done(null);
@@ -73,7 +73,7 @@ class LeaderClientTest {
                 "it does not lead");
     }
 
-    /** Or whoever has asked for it would look for another replica, and write once more. */
+    /** Otherwise the caller would find another replica and write a second time. */
     @Test
     void writeIsNotRetriedIfTheReplicaMovesDuringConfirmation(@TempDir Path directory) throws IOException {
         NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
@@ -98,7 +98,7 @@ class LeaderClientTest {
         return RemoteShard.toServiceException(failure).reason();
     }
 
-    /** A log with hashes would stop the nodes that cannot read them. */
+    /** Hashes in the log would stop the nodes that cannot read them. */
     @Test
     void hashesAreRejectedUntilAllNodesSupportThem(@TempDir Path directory) throws IOException {
         NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");
@@ -125,7 +125,7 @@ class LeaderClientTest {
         }
     }
 
-    /** The first may have been taken, though its answer was lost. */
+    /** The first attempt may have succeeded although its response was lost. */
     @Test
     void rejectedRetryDoesNotClaimNothingWasWritten(@TempDir Path directory) throws IOException {
         Endpoint at = new Endpoint("127.0.0.1", NetworkTest.freePort());
@@ -161,7 +161,7 @@ class LeaderClientTest {
         }
     }
 
-    /** Or its client would wait for ever, and what it takes here would be lost to others. */
+    /** Otherwise the client would wait forever and the write's resources would leak. */
     @Test
     void outOfMemoryFailsTheWrite(@TempDir Path directory) throws IOException {
         NodeContext node = NodeContext.of(directory, Runnable::run, NodeHost.of(directory), Map.of(), "");

@@ -35,7 +35,7 @@ class LibraryLogTest {
         library.info("here {}", 1);
         library.warn("careful {}", 2);
         library.error("broken {}", 3);
-        library.error("broken {}", 3); // suppressed as a repetition
+        library.error("broken {}", 3); // suppressed as a duplicate
         library.error("Fail to connect {}", "10.0.0.1");
         log.removeHandler(handler);
     }

@@ -65,7 +65,7 @@ class MembersTest {
     private static final long DAY_MILLIS = 86_400_000;
     private static final NamespacedKey KEY = key("key");
 
-    /** A machine with a clock and a disk of its own. */
+    /** A host with its own clock and disk. */
     private static final class TestHost implements NodeHost {
         private volatile long ahead;
         private volatile long usable = PLENTY;
@@ -138,7 +138,7 @@ class MembersTest {
         for (int node = 1; node < COUNT; node++) {
             NODES.add(join(node));
         }
-        // Nobody has written anything, so nobody has missed anything.
+        // Nothing has been written, so no node lags.
         until(() -> NODES.stream().allMatch(node -> all(node.members(), member -> member.behind() == 0)));
     }
 
@@ -151,12 +151,12 @@ class MembersTest {
 
     @AfterAll
     static void close() {
-        MACHINES.forEach(machine -> machine.hangs = false); // a test that has failed leaves it so
+        MACHINES.forEach(machine -> machine.hangs = false); // a failed test leaves it set
         NODES.forEach(ClusterService::close);
         NODES.clear();
     }
 
-    /** Each test leaves all nodes open and well. */
+    /** Each test leaves all nodes open and healthy. */
     @BeforeEach
     void begin() {
         run(0, new Put(KEY, bytes("v")));
@@ -187,7 +187,7 @@ class MembersTest {
                 .result();
     }
 
-    /** Why a put was refused; null if it was done. */
+    /** Returns why a put was rejected, or null if it succeeded. */
     private static Reason refusal(int node) {
         try {
             run(node, new Put(KEY, bytes("v")));
@@ -269,7 +269,7 @@ class MembersTest {
         MACHINES.get(leader).usable = PLENTY;
     }
 
-    /** The snapshot that lets the log be cut takes the place of the one before. */
+    /** The snapshot that allows log compaction replaces the previous one. */
     @Test
     @Tag("long")
     void logIsCompactedWhileDiskSpaceIsLow() throws IOException {
@@ -380,7 +380,7 @@ class MembersTest {
         NODES.get(0)
                 .execute(Transaction.of(new Put(KEY, value)), Consistency.ALL)
                 .join();
-        int damaged = 1; // not that with whose address the others join
+        int damaged = 1; // not the node through which the others join
         NODES.get(damaged).close();
         try (Stream<Path> files = Files.list(ReplicaStateMachine.data(NodeDirectory.of(root(damaged))))) {
             for (Path file :
@@ -405,7 +405,7 @@ class MembersTest {
         NODES.set(node, join(node));
     }
 
-    /** The only one that users have written. */
+    /** Returns the only user key. */
     private static byte[] key(Stave store) {
         try (Snapshot snapshot = store.snapshot();
                 Snapshot.Cursor<Entry> entries = snapshot.entries(new byte[] {0})) {

@@ -50,9 +50,9 @@ class MembershipTest extends TestNodes {
                 .join();
     }
 
-    /** Else the new one would know nobody whom it could ask to take it in. */
+    /** Otherwise the new node would know no member to ask for admission. */
     @Test
-    @Order(1) // while there is one
+    @Order(1) // needs a single node
     void joiningNodeRefersCallersToTheMembers() throws IOException {
         PeerId member = nodes.get(0).member().self();
         Path joining = directory.resolve("node1");
@@ -70,7 +70,7 @@ class MembershipTest extends TestNodes {
         until(() -> nodes.get(1).health().ready());
     }
 
-    /** The coordinator of the shards may ask for a replica again that has just been taken in. */
+    /** The shard coordinator may repeat its request for a replica that has just been added. */
     @Test
     void addingAnExistingMemberDoesNotBlockLogCompaction() throws IOException {
         grow(2);
@@ -82,16 +82,16 @@ class MembershipTest extends TestNodes {
         assertFalse(leader.member().isAdding(), "else no snapshot is taken");
     }
 
-    /** The step was planned when the other one still answered, or did not count as silent yet. */
+    /** The step was planned while the other node still responded or did not yet count as unreachable. */
     @Test
-    @Order(Integer.MAX_VALUE - 2) // among three
+    @Order(Integer.MAX_VALUE - 2) // needs three nodes
     void noneOfThreeVotersLeavesRightAfterAFailure() throws IOException {
         grow(3);
         ClusterService leader = leader();
         int failed = (nodes.indexOf(leader) + 1) % 3;
         PeerId leaving = nodes.get((failed + 1) % 3).member().self();
         until(() -> leader.member().voters().size() == 3 && !leader.member().isAdding());
-        nodes.get(failed).member().stop(); // Its machine still answers.
+        nodes.get(failed).member().stop(); // Only its Raft member stops; the node still responds.
         CompletionException refusal =
                 assertThrows(CompletionException.class, leader.member().remove(leaving)::join);
         String why = String.valueOf(refusal.getCause().getMessage());
@@ -101,7 +101,7 @@ class MembershipTest extends TestNodes {
         awaitReady(nodes);
     }
 
-    /** Whoever types the command where a node has failed. */
+    /** The operator may run the command on a node that is down. */
     @Test
     void newNodeIsDirectedToALiveNodeThatIsNotLeaving() throws IOException {
         grow(2);
@@ -119,7 +119,7 @@ class MembershipTest extends TestNodes {
         nodes.set(1, open(1));
     }
 
-    /** Such as with a command that was copied from the machine of a member, with the name of that. */
+    /** For example, a command line copied from a member's machine still has that member's address. */
     @Test
     void liveMemberIsNotEvictedByAJoinWithItsAddress() throws IOException {
         grow(2);
@@ -132,7 +132,7 @@ class MembershipTest extends TestNodes {
         assertEquals(nodes.size(), nodes.get(0).member().members().size());
     }
 
-    /** Who believes that stops for good. */
+    /** A node that is told it was removed stops permanently. */
     @Test
     void leaderWithoutAMajorityReportsNoRemoval() throws IOException {
         grow(2);
@@ -146,7 +146,7 @@ class MembershipTest extends TestNodes {
         nodes.set(other, open(other));
     }
 
-    /** The threads of all connections hear how others are. */
+    /** All connection threads process peer reports. */
     @Test
     void savingTheMemberListDoesNotBlockOtherThreads() throws Exception {
         PeerId self = new PeerId("127.0.0.1", 1, 5);
@@ -165,7 +165,7 @@ class MembershipTest extends TestNodes {
     }
 
     @Test
-    @Order(Integer.MAX_VALUE - 1) // among three
+    @Order(Integer.MAX_VALUE - 1) // needs three nodes
     void rolledBackNodeRejoinsAndGetsAllData() throws IOException {
         grow(3);
         Path data = directory.resolve("node2");
@@ -176,7 +176,7 @@ class MembershipTest extends TestNodes {
         nodes.set(2, open(2));
         until(() -> nodes.get(2).health().ready());
         long unused = run(0, new Put(key("back"), "new".getBytes(US_ASCII)));
-        // A node waits for the others two seconds at its start, which a busy machine may miss.
+        // A starting node waits only two seconds for its peers, which may be too short under load.
         for (int i = 0; i < 3 && before.equals(nodes.get(2).member().self()); i++) {
             nodes.get(2).close();
             Directories.delete(data);
@@ -194,9 +194,9 @@ class MembershipTest extends TestNodes {
         assertFalse(NodeDirectory.hasLostState(NodeDirectory.of(data)));
     }
 
-    /** Else three of four nodes would be needed, one of which is new, though two of three had been enough. */
+    /** Otherwise the quorum would grow from two of three to three of four nodes, one of them new. */
     @Test
-    @Order(Integer.MAX_VALUE) // It leaves others.
+    @Order(Integer.MAX_VALUE) // It changes the membership.
     void newNodeIsPromotedAfterTheLostOneLeaves() throws IOException {
         grow(3);
         until(() -> nodes.stream().allMatch(node -> node.members().size() == 3));
@@ -227,13 +227,13 @@ class MembershipTest extends TestNodes {
         ClusterService next = open(4);
         nodes.add(next);
         until(() -> next.health().ready());
-        // The others are a majority for the removal, of which it has heard when it has read at 'quorum'.
+        // The peers form a majority for the removal. A quorum read ensures that this node has applied it.
         assertNotNull(next.get(key("k"), Consistency.QUORUM).join());
         assertEquals(3, next.member().voters().size());
         assertEquals(2, once(3, new Add(key("k"), 1)));
     }
 
-    /** It gives up the lead when the second one has much to write and answers late, and has to lead again. */
+    /** The leader steps down when the second node is busy writing and responds late, and must be re-elected. */
     @Test
     @Tag("long")
     void secondNodeJoinsDespiteASlowCatchUp() throws Exception {

@@ -41,7 +41,7 @@ class MessageProperties {
             try {
                 RpcFrame unused = RpcFrame.decode(bytes, routed);
             } catch (IOException e) {
-                // That is what closes the connection.
+                // This exception closes the connection.
             }
         }
     }

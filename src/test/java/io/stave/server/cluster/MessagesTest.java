@@ -26,7 +26,7 @@ class MessagesTest extends TestNodes {
             heard.add(texts);
             node.setMessageListener(message -> texts.add(new String(message.text(), US_ASCII)));
         }
-        // Nodes learn of each other within a second.
+        // Nodes discover each other within a second.
         until(() -> {
             nodes.get(0).publish(message("first"));
             return heard.get(1).contains("first") && heard.get(2).contains("first");

@@ -79,21 +79,21 @@ public class NetworkTest {
     private static final CertificateAuthority AUTHORITY = CertificateAuthority.create();
     private static final NodeIdentity NODE = AUTHORITY.issue("127.0.0.1");
 
-    /** JVMs that run tests side by side have ports of their own, for one looks free while its node restarts. */
+    /** Each parallel test JVM has its own port range, because a port looks free while its node restarts. */
     private static final int PORTS_OF_A_FORK = 4_000;
 
     private static final int FIRST_PORT = 15_000 + Integer.getInteger("stave.test.fork", 0) % 4 * PORTS_OF_A_FORK;
     private static final AtomicInteger PORTS =
             new AtomicInteger(ThreadLocalRandom.current().nextInt(PORTS_OF_A_FORK));
 
-    /** Below those that connections are given: a node that is opened again wants its port back. */
+    /** Returns a port below the ephemeral range, so that a restarted node can bind it again. */
     public static int freePort() {
         while (true) {
             int port = FIRST_PORT + PORTS.getAndIncrement() % PORTS_OF_A_FORK;
             try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
                 return socket.getLocalPort();
             } catch (IOException e) {
-                // It is taken.
+                // The port is in use.
             }
         }
     }
@@ -130,7 +130,7 @@ public class NetworkTest {
         return begin(client, at, request, TIMEOUT_MILLIS);
     }
 
-    /** Also takes an answer that was long on its way, as all are on a busy machine. */
+    /** Also accepts late responses, which are common under load. */
     private static CompletableFuture<Message> begin(PeerNetwork client, Endpoint to, Message request, long millis)
             throws Exception {
         client.link(to).ready().get();
@@ -198,7 +198,7 @@ public class NetworkTest {
         }
     }
 
-    /** Counts the writes that it is asked for, one after the other. */
+    /** Counts the writes that it receives, processing them sequentially. */
     private static class Counting implements RpcProcessor<BytesValue> {
         private final AtomicInteger writes = new AtomicInteger();
         private final ExecutorService thread = Executors.newSingleThreadExecutor(PeerNetwork.threads("counting"));
@@ -220,7 +220,7 @@ public class NetworkTest {
         }
     }
 
-    /** What was sent while the line was down would overwrite what others have written since. */
+    /** A request sent while the link was stalled would overwrite newer writes. */
     @Test
     void timedOutRequestIsNotExecuted() throws Exception {
         Counting counting = new Counting();
@@ -234,14 +234,14 @@ public class NetworkTest {
             CompletableFuture<Message> late = begin(client, line.near(), write, 50);
             assertThrows(ExecutionException.class, late::get);
             line.fail(false);
-            TestNodes.until(() -> client.link(line.near()).isResponsive()); // what was asked too late, with a refusal
+            TestNodes.until(() -> client.link(line.near()).isResponsive()); // the late request is rejected
             assertEquals(
                     write, begin(client, line.near(), write, TIMEOUT_MILLIS).get());
             assertEquals(2, counting.writes.get());
         }
     }
 
-    /** What it says may have expired. */
+    /** Its content may have expired. */
     @Test
     void delayedResponseIsReportedAsLate() throws Exception {
         BytesValue write = BytesValue.of(ByteString.copyFromUtf8("a"));
@@ -258,7 +258,7 @@ public class NetworkTest {
             });
             long begun = System.nanoTime();
             client.link(line.near()).ready().get();
-            // The client may believe the clock of the other end to be behind by as much.
+            // The client may underestimate the remote clock by this much.
             long connecting = System.nanoTime() - begun;
             CompletableFuture<Message> late = new CompletableFuture<>();
             client.call(line.near(), write, TIMEOUT_MILLIS, completing(late));
@@ -271,7 +271,7 @@ public class NetworkTest {
         }
     }
 
-    /** The system sends what it has taken though the connection is closed. */
+    /** The OS still sends buffered data after the connection is closed. */
     @Test
     void abandonedCallFailsOnlyOnceItCanNoLongerExecute() throws Exception {
         Counting counting = new Counting();
@@ -291,7 +291,7 @@ public class NetworkTest {
         }
     }
 
-    /** A node that was paused takes what came meanwhile, though nobody waits for it any more. */
+    /** A paused node accepts queued connections when it resumes, although the caller has given up. */
     @Test
     @Timeout(60)
     void connectionAbandonedWhileConnectingIsClosed() throws Exception {
@@ -310,7 +310,7 @@ public class NetworkTest {
         }
     }
 
-    /** Entries are appended one after the other, which takes long on a slow disk, also when their sender is gone. */
+    /** Appends run sequentially and take long on a slow disk, even after their sender is gone. */
     @Test
     void appendEntriesDoesNotBlockOtherRequests() throws Exception {
         CountDownLatch appending = new CountDownLatch(1);
@@ -354,7 +354,7 @@ public class NetworkTest {
         }
     }
 
-    /** As after a long absence, when all shards on a node are out of date. */
+    /** This happens after a long downtime, when all of a node's shards are out of date. */
     @Test
     void nodeInstallingManySnapshotsStaysResponsive() throws Exception {
         CountDownLatch copied = new CountDownLatch(1);
@@ -391,7 +391,7 @@ public class NetworkTest {
         }
     }
 
-    /** As while the name server is down. */
+    /** Simulates a DNS outage. */
     @Test
     void slowDnsLookupDoesNotBlockOtherRequests(@TempDir Path directory) throws Exception {
         Path hosts = directory.resolve("hosts");
@@ -399,14 +399,14 @@ public class NetworkTest {
         assertEquals(0, made.waitFor());
         Outcome child = ChildJvm.run(List.of(
                 ChildJvm.thisJava().resolve("bin/java").toString(),
-                "-Djdk.net.hosts.file=" + hosts, // which nobody writes, so that each name is waited for
+                "-Djdk.net.hosts.file=" + hosts, // never written, so every lookup blocks
                 "-cp",
                 System.getProperty("java.class.path"),
                 LookingUp.class.getName()));
         assertEquals("connected", child.out().strip(), child.err());
     }
 
-    /** What the other Java process does. */
+    /** The main class of the child JVM. */
     static final class LookingUp {
 
         private LookingUp() {}
@@ -531,7 +531,7 @@ public class NetworkTest {
         }
     }
 
-    /** That certificate is no secret, and a new node would give its own to whoever sends it along. */
+    /** The CA certificate is public, and a new node would give its invitation secret to any server that presents it. */
     @Test
     void presentingTheCaCertificateDoesNotAuthenticateAServer() throws Exception {
         close();

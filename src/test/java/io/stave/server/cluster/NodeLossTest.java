@@ -90,7 +90,7 @@ class NodeLossTest extends TestNodes {
         }
     }
 
-    /** They answer at the addresses of the lost ones, and know nothing. */
+    /** They respond at the addresses of the lost nodes but have no data. */
     @Test
     @Tag("long")
     void oneNodesDataSufficesIfTheOthersReturnEmpty() throws Exception {
@@ -116,7 +116,7 @@ class NodeLossTest extends TestNodes {
             Loss loss = client.recover(true);
             assertEquals(List.of(self.getEndpoint().toString()), loss.nodes());
             int sure = nodes.get(0).replicas(Consistency.QUORUM);
-            int voters = nodes.get(0).member().voters().size(); // one, unless the others have been quick
+            int voters = nodes.get(0).member().voters().size(); // one, unless the others joined quickly
             assertTrue(sure <= voters / 2 + 1, "a write is not sure of " + sure + " replicas now");
         }
         awaitReady(0);
@@ -124,12 +124,12 @@ class NodeLossTest extends TestNodes {
         assertEquals(
                 "v",
                 new String(nodes.get(0).get(key("k"), Consistency.QUORUM).join().bytes(), US_ASCII));
-        // Those that were joining have nothing that the others could lack, and come in.
+        // The nodes that were joining have no data that the cluster could lack, so they are admitted.
         until(() -> nodes.stream().allMatch(node -> node.health().ready()));
         until(() -> nodes.get(0).member().voters().size() == 3);
     }
 
-    /** One of them was down when the other one came. */
+    /** One survivor was down when the other joined. */
     @Test
     @Tag("long")
     void newerOfTwoSurvivorsWinsEvenIfNeverUpTogether() throws Exception {
@@ -143,7 +143,7 @@ class NodeLossTest extends TestNodes {
         for (int i = 0; i < 3; i++) {
             nodes.remove(0).close();
         }
-        // The others may have elected it while they stopped, and as leader it would bring the older one up to date.
+        // It may have been elected while its peers stopped, and as leader it would update the older node.
         until(() -> newer.shards().home().contact().isLost());
         nodes.add(open(3));
         until(() -> recovery("node3", false).contains(address(newer) + " joined while this node was down"));
@@ -152,7 +152,7 @@ class NodeLossTest extends TestNodes {
         assertEquals(2, once(0, new Add(key("k"), 1)));
     }
 
-    /** The survivor has not heard of that. */
+    /** The survivor does not know about the removal. */
     @Test
     @Tag("long")
     void removedNodeThatStillRunsCountsAsLost() throws Exception {
@@ -170,7 +170,7 @@ class NodeLossTest extends TestNodes {
         assertEquals(1, once(1, new Add(key("k"), 1)));
     }
 
-    /** The groups of a node share one store for their logs, which is closed when it has failed. */
+    /** All groups of a node share one log store, which is closed after a failure. */
     @Test
     @Tag("long")
     void nodeReportsStatusEvenIfItsLogIsUnreadable() throws Exception {
@@ -184,7 +184,7 @@ class NodeLossTest extends TestNodes {
         assertEquals(2, node.members().size());
     }
 
-    /** A leader looks up the term of its last entry for each heartbeat, under a lock that a failure would keep. */
+    /** For each heartbeat, a leader reads the term of its last entry under a lock that a failure would leak. */
     @Test
     @Tag("long")
     void groupsRecoverAfterTheirLogIsClosed() throws Exception {
@@ -200,7 +200,7 @@ class NodeLossTest extends TestNodes {
         }
     }
 
-    /** The same, if the disk has changed that entry. */
+    /** The same lookup, with that entry corrupted on disk. */
     @Test
     @Tag("long")
     void leaderRecoversFromACorruptLastEntry() throws Exception {
@@ -215,7 +215,7 @@ class NodeLossTest extends TestNodes {
         assertEquals(2, leader.replicas(2, 60_000).join());
         damage(root.resolve("log"), value);
         long index = leader.member().firstEntry() + leader.member().logEntries() - 1;
-        // Unless another entry has come behind it, or another node leads by now.
+        // Unless another entry has been appended since, or the leader has changed.
         until(() -> !leader.shards().home().supervisor().damage().isEmpty()
                 || leader.member().applied() > index
                 || !leader.member().isLeader());
@@ -250,7 +250,7 @@ class NodeLossTest extends TestNodes {
         }
     }
 
-    /** With a tenth of a second, nodes that are far apart would elect for ever. */
+    /** With a 100 ms timeout, distant nodes would never finish an election. */
     @Test
     @Tag("long")
     void failedElectionsIncreaseTheTimeout() throws Exception {
@@ -265,7 +265,7 @@ class NodeLossTest extends TestNodes {
         assertEquals(1, once(0, new Add(key("k"), 1)));
     }
 
-    /** On a busy machine an election may take longer than a write waits. */
+    /** Under load, an election may outlast the write timeout. */
     private void awaitReady(int node) {
         until(() -> nodes.get(node).health().ready());
     }
@@ -286,7 +286,7 @@ class NodeLossTest extends TestNodes {
         }
     }
 
-    /** Why a node refuses to go on without others; empty if it does not. */
+    /** Returns why a node rejects quorum recovery, or an empty string if it accepts. */
     private String recovery(String node, boolean confirmed) {
         try (ClusterClient client = new ClusterClient(directory.resolve(node))) {
             Loss unused = client.recover(confirmed);
@@ -298,7 +298,7 @@ class NodeLossTest extends TestNodes {
         }
     }
 
-    /** A member has lost what it needs to vote, though it answers. */
+    /** A member still responds but has lost the state that it needs to vote. */
     @Test
     void clusterWithoutAQuorumCanBeRecovered() throws Exception {
         beginAnew();
@@ -322,7 +322,7 @@ class NodeLossTest extends TestNodes {
         }
         awaitReady(0);
         assertEquals(2, once(0, new Add(key("k"), 1)));
-        // While it catches up, it may hear that it once had more. Then it stops, and joins anew at its next start.
+        // While catching up, it may learn that it has lost entries. It then stops and rejoins on its next start.
         MemberSupervisor emptied = nodes.get(1).shards().home().supervisor();
         until(() -> emptied.isStopped() || nodes.get(0).member().voters().size() == 2);
         if (emptied.isStopped()) {
@@ -333,7 +333,7 @@ class NodeLossTest extends TestNodes {
         assertEquals(3, once(1, new Add(key("k"), 1)));
     }
 
-    /** The group of all nodes still has a leader then. */
+    /** The home group still has a leader in this case. */
     @Test
     @Tag("long")
     void shardThatLostItsMajorityCanBeRecovered() throws Exception {
@@ -343,7 +343,7 @@ class NodeLossTest extends TestNodes {
         }
         divide(1);
         assertEquals(1, once(0, new Add(key("counter"), 1)));
-        // All five have a replica at first. The map is written when only those are left that stay.
+        // All five nodes have a replica at first. The map is written once the surplus replicas are gone.
         Supplier<List<PeerId>> placed =
                 () -> nodes.get(0).shards().map().shards().get(0).all();
         until(() -> placed.get().size() == 3);
@@ -364,7 +364,7 @@ class NodeLossTest extends TestNodes {
             assertThrows(ServiceException.class, () -> client.recover(true), "nothing is lost yet");
             lost.forEach(ClusterService::close);
             awaitSilence(2);
-            // What a leader has said last may be read when the engine has given up on it.
+            // A leader's last message may be processed after JRaft has given up on that leader.
             PeerId gone = placed.get().get(0);
             for (ClusterService node : nodes) {
                 for (LocalShard shard : node.shards().here()) {
@@ -374,7 +374,7 @@ class NodeLossTest extends TestNodes {
                 }
             }
             until(() -> nodes.stream().noneMatch(node -> node.shardList().get(0).isLed()));
-            // It is refused while the replica that is left counts on its leader.
+            // Recovery is rejected while the surviving replica still believes in its leader.
             until(() -> {
                 try {
                     return client.recover(false).lost().size() == 2;

@@ -36,7 +36,7 @@ class NodeStatsTest {
     void countersNeverDecreaseWhenReplicasComeAndGo() {
         try (Replica first = open("first");
                 Replica second = open("second")) {
-            first.skipTo(1); // a put each
+            first.skipTo(1); // one put each
             second.skipTo(1);
             second.skipTo(2);
             Stats both = stats.get();
@@ -68,7 +68,7 @@ class NodeStatsTest {
         assertNull(stats.get());
     }
 
-    /** The same meters as those of one store, however many there are. */
+    /** The meters are those of a single store, regardless of the number of replicas. */
     @Test
     void metersStayRegisteredWhenReplicasComeAndGo() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(600)
 class RegionsTest extends TestNodes {
 
-    /** Clocks that differ by less count as equal. */
+    /** The tolerated clock skew. */
     private static final int CLOCKS_DIFFER_MILLIS = 250;
 
     private boolean othersAreNowhere;
@@ -58,7 +58,7 @@ class RegionsTest extends TestNodes {
         return nodes.get(node).member().self().getEndpoint().toString();
     }
 
-    /** Whether these nodes vote, and the others have the data alone, as all of them know. */
+    /** Whether all nodes agree that these nodes are the voters and the rest are learners. */
     private boolean vote(Integer... voters) {
         List<Integer> wanted = List.of(voters);
         return nodes.stream()
@@ -68,7 +68,7 @@ class RegionsTest extends TestNodes {
                                 .allMatch(member -> member.votes() == wanted.contains(other))));
     }
 
-    /** A node is out of the group when the leader fails that has begun to change whether it votes. */
+    /** Removes a node from the group, as happens if the leader fails in the middle of a role change. */
     private void leaveGroup(ClusterService node) {
         PeerId member = node.member().self();
         ClusterService leader = leader();
@@ -121,7 +121,7 @@ class RegionsTest extends TestNodes {
         }
     }
 
-    /** The time passes after which a leader counts as lost. */
+    /** Advances the clock until the leader counts as lost. */
     private void loseLeader() {
         until(() -> {
             nanosAhead += 1_000_000_000;
@@ -130,7 +130,7 @@ class RegionsTest extends TestNodes {
         });
     }
 
-    /** Has the nodes of the other region go on alone; returns what they have lost. */
+    /** Runs quorum recovery in the other region and returns what was lost. */
     private Loss recover() throws IOException {
         try (ClusterClient client = new ClusterClient(directory.resolve("node3"))) {
             assertThrows(ServiceException.class, () -> client.recover(true), "a node leads");
@@ -139,7 +139,7 @@ class RegionsTest extends TestNodes {
             lost.forEach(ClusterService::close);
             loseLeader();
             assertEquals(2, client.recover(false).lost().size());
-            // Somebody has tried it before, and one node has not heard of it.
+            // An earlier recovery attempt did not reach one node.
             PeerId self = nodes.get(1).member().self();
             List<PeerId> left = List.of(nodes.get(0).member().self(), self);
             Struct begun = new ControlPlane(nodes.get(0).network())
@@ -180,9 +180,9 @@ class RegionsTest extends TestNodes {
         assertEquals(21, once(0, new Add(key("counter"), 1)));
         assertEquals(before, version("other"));
         assertTrue(version("counter") > before + (1L << 40), "the lost nodes may have given the next ones");
-        until(() -> vote(0, 1)); // which are those that are left
+        until(() -> vote(0, 1)); // the survivors
         assertEquals(22, once(1, new Add(key("counter"), 1)));
-        // Else a node far away could not come in any more.
+        // Otherwise a distant node could no longer join.
         until(() -> nodes.stream().noneMatch(node -> node.member().isCampaigning()));
 
         List<ClusterService> lost = List.of(open(0), open(1));
@@ -238,14 +238,14 @@ class RegionsTest extends TestNodes {
         until(() -> vote(0, 1));
         divide(2);
         until(() -> isSettled(List.of(0, 1), List.of(2, 3)));
-        // A replica that was given up answers reads at 'one' until its node has noticed that.
+        // A dropped replica serves reads at 'one' until its node notices.
         until(() -> replicasInUse(2) + replicasInUse(3) == 2);
         long now = nodes.get(0).now();
         long before = now - CLOCKS_DIFFER_MILLIS;
         for (int i = 0; i < 20; i++) {
             assertEquals(1, once(i, new Add(key("counter" + i), 1)));
         }
-        // The time of day that a log has may be behind, and more so after a change of its leader.
+        // A log's wall-clock time may lag, especially after a leader change.
         until(() -> once(0, new Add(key("later"), 1)) > 0 && latestInShards() >= now);
         assertEquals(3, nodes.get(0).replicas(3, 60_000).join());
         for (int i = 0; i < 20; i++) {
@@ -267,7 +267,7 @@ class RegionsTest extends TestNodes {
         return here.stream().filter(LocalShard::isMember).count();
     }
 
-    /** The time of day of the last write to a shard, as the first node has it. */
+    /** The wall-clock time of the latest write to any shard, as seen by the first node. */
     private long latestInShards() {
         return nodes.get(0).shards().here().stream()
                 .map(shard -> shard.replica().state())
@@ -276,7 +276,7 @@ class RegionsTest extends TestNodes {
                 .orElse(0);
     }
 
-    /** Whether each shard has a voter on each of some nodes, and the data on one of the others. */
+    /** Whether each shard has a voter on each of {@code voters} and a learner on one of {@code others}. */
     private boolean isSettled(List<Integer> voters, List<Integer> others) {
         List<String> voting = voters.stream().map(this::address).toList();
         List<String> learning = others.stream().map(this::address).toList();

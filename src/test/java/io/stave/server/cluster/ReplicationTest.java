@@ -99,14 +99,14 @@ class ReplicationTest {
         counter = key("counter");
     }
 
-    /** Whatever has happened, all replicas hold the same. */
+    /** After every test, all replicas must hold the same data. */
     @AfterEach
     void replicasAreEqual() {
         OPEN.get(0)
                 .execute(Transaction.of(new Add(counter, 0)), Consistency.ALL)
                 .join();
         List<String> digests;
-        do { // a node may be an entry ahead, for they also write by themselves
+        do { // a node may be one entry ahead, because the cluster also writes internal entries
             digests = OPEN.values().stream()
                     .map(node -> node.member().replica().digest())
                     .distinct()
@@ -130,7 +130,7 @@ class ReplicationTest {
                 .result();
     }
 
-    /** For long loops, in which a stall may bring another leader. */
+    /** For long loops, in which a stall may cause a leader change. */
     private static Result once(int node, Command command) {
         return TestNodes.resultOnce(OPEN.get(node), command);
     }
@@ -215,7 +215,7 @@ class ReplicationTest {
         });
         OPEN.remove(leader).close();
         closed.set(true);
-        others.join(); // without an error
+        others.join(); // must not throw
         close();
         for (int node = 0; node < NODES; node++) {
             open(node);
@@ -241,7 +241,7 @@ class ReplicationTest {
         }
         OPEN.get(leader).network().close();
         long cut = System.nanoTime();
-        adds.forEach(CompletableFuture::join); // without an error
+        adds.forEach(CompletableFuture::join); // must not throw
         assertEquals("300", text(other, key("adds")));
         run(other, new Put(counter, bytes("2")));
         ClusterService past = OPEN.get(leader);
@@ -347,10 +347,10 @@ class ReplicationTest {
         NamespacedKey passing = key("passing");
         long before = System.nanoTime();
         run(0, new Put(passing, bytes("v"), null, Command.in(1_000), Condition.NONE, false));
-        var unused = OPEN.get(0).get(passing, Consistency.QUORUM).join(); // by then this node has the write
+        var unused = OPEN.get(0).get(passing, Consistency.QUORUM).join(); // now this node has applied the write
         TestNodes.until(() -> OPEN.get(0).get(passing, Consistency.ONE).join() == null);
         assertTrue(System.nanoTime() - before >= TimeUnit.SECONDS.toNanos(1));
-        TestNodes.until(() -> text(0, passing) == null); // which brings the time into the log
+        TestNodes.until(() -> text(0, passing) == null); // the read advances log time
         assertNull(text(2, passing));
     }
 
@@ -362,7 +362,7 @@ class ReplicationTest {
         for (int i = 0; i < 10; i++) {
             run(0, new Put(counter, bytes("" + i)));
             for (ClusterService node : OPEN.values()) {
-                // Again if the cluster has added an entry of its own meanwhile.
+                // Retry if the cluster has appended an internal entry in the meantime.
                 TestNodes.until(() -> {
                     long before = node.member().replica().applied();
                     Outcome outcome = node.execute(reads, Consistency.QUORUM).join();
@@ -381,16 +381,16 @@ class ReplicationTest {
     void nodeJoinsWithAnEmptyDisk() throws IOException {
         int leader = leader();
         for (int i = 0; i < 2; i++) {
-            // The second snapshot cuts off the log before the first.
+            // The second snapshot truncates the log up to the first.
             run(leader, new Add(counter, 1));
-            TestNodes.until(() -> SnapshotsTest.snapshot(OPEN.get(leader))); // It may be busy with one of its own.
+            TestNodes.until(() -> SnapshotsTest.snapshot(OPEN.get(leader))); // An automatic one may be running.
         }
         join(NODES);
         assertEquals("2", text(NODES, counter));
         replicasAreEqual();
         OPEN.get(leader).member().remove(OPEN.get(NODES).member().self()).join();
         OPEN.remove(NODES).close();
-        // They count once a second, and the next test relies on it.
+        // Nodes recount once per second, and the next test relies on the count.
         TestNodes.until(() -> OPEN.values().stream().allMatch(node -> node.replicas(Consistency.ALL) == NODES));
     }
 }

@@ -69,7 +69,7 @@ class ShardReplicasTest extends TestNodes {
         return node.shards().here().stream().anyMatch(one -> one.context().number() == shard);
     }
 
-    /** Asks a node for a change of its replicas, as the coordinator does; returns when what came before is done too. */
+    /** Sends a replica change to a node, as the coordinator does. Returns once earlier changes are done too. */
     private void tell(int node, ControlRpc<ReplicaChange, ?> what, int shard) {
         tell(node, what, shard, address(node) + ":7");
     }
@@ -90,7 +90,7 @@ class ShardReplicasTest extends TestNodes {
                 .orElseThrow();
     }
 
-    /** What the coordinator has asked for may come when it has other plans. */
+    /** A coordinator's request may arrive after its plan has changed. */
     @Test
     void replicaIsDeletedOnlyIfUnneededAndNamedInTheRequest() throws Exception {
         divideOnce();
@@ -109,7 +109,7 @@ class ShardReplicasTest extends TestNodes {
         assertFalse(has(nodes.get(0), 99));
     }
 
-    /** It would have forgotten what it agreed to, and might elect a leader with nodes that have missed as much. */
+    /** It would have forgotten what it acknowledged, and could help elect a leader that lacks those entries. */
     @Test
     @Tag("long")
     void droppedReplicaIsNotRecreated() throws Exception {
@@ -129,12 +129,12 @@ class ShardReplicasTest extends TestNodes {
                 .filter(node -> !kept.contains(all.get(node)))
                 .findFirst()
                 .orElseThrow();
-        int late = spare == 1 ? 2 : 1; // Not the first, which is asked for the shards.
+        int late = spare == 1 ? 2 : 1; // Not the first node, which the test queries for the shards.
         nodes.get(late).close();
         ask(1);
         until(() -> has(nodes.get(spare), 2));
         until(() -> !has(nodes.get(spare), 2));
-        // As long as one is missing, all can still be made from the data that was divided.
+        // While one child is missing, all can still be recreated from the parent's data.
         assertFalse(nodes.get(spare).member().replica().offspring().isEmpty());
         restart(spare);
         tell(spare, ReplicaProtocol.DROP, 99);
@@ -145,7 +145,7 @@ class ShardReplicasTest extends TestNodes {
         assertEquals(1, once(spare, new Add(key("a"), 1)));
     }
 
-    /** What has expired in the data that was divided may be gone from it, though the new shard has kept it. */
+    /** A key may have expired in the parent's data although the child shard has extended its expiry. */
     @Test
     @Tag("long")
     void returningNodeHasKeysWhoseExpiryWasExtended() throws Exception {
@@ -162,7 +162,7 @@ class ShardReplicasTest extends TestNodes {
         once(0, new SetExpiry(key("kept"), Value.NEVER, SetExpiry.When.ALWAYS));
         ahead = TimeUnit.MINUTES.toMillis(20);
         nanosAhead = TimeUnit.MINUTES.toNanos(20);
-        // A read that finds the time of the log out of date adds an entry to it.
+        // A read that finds log time out of date appends an entry.
         until(() -> nodes.get(0)
                 .shards()
                 .home()
@@ -193,8 +193,7 @@ class ShardReplicasTest extends TestNodes {
         assertTrue(has(nodes.get(3), 2));
         assertNotNull(nodes.get(3).get(key("a"), Consistency.ONE).join());
         assertNotNull(nodes.get(3).get(key("a"), Consistency.QUORUM).join());
-        // It is given up again, for there are three. Until then it waits: to stand for election would break off a
-        // transfer.
+        // The surplus fourth replica will be dropped. Until then it must not campaign, which would abort a transfer.
         for (LocalShard shard : nodes.get(3).shards().here()) {
             until(() -> {
                 assertFalse(shard.member().isCampaigning());
@@ -227,7 +226,7 @@ class ShardReplicasTest extends TestNodes {
         }
     }
 
-    /** As with a full disk, or a file that is in use. */
+    /** Simulates a full disk or a file that is in use. */
     @Test
     void failedReplicaOpenIsRetried() throws Exception {
         run(0, new Put(key("a"), new byte[] {1}));
@@ -246,9 +245,9 @@ class ShardReplicasTest extends TestNodes {
         assertEquals("", nodes.get(0).members().get(0).problem());
     }
 
-    /** As with a full disk, on which the data that was divided cannot be opened for a while either. */
+    /** Simulates a full disk, on which the parent's data temporarily cannot be opened either. */
     @Test
-    @Order(1) // before there is one
+    @Order(1) // needs a cluster without shards
     void failedReplicaCreationIsRetriedDespiteParentChanges() throws Exception {
         run(0, new Put(key("a"), new byte[] {1}));
         Path inTheWay =
@@ -264,7 +263,7 @@ class ShardReplicasTest extends TestNodes {
         assertNotNull(nodes.get(0).get(key("a"), Consistency.QUORUM).join());
     }
 
-    /** What is tried again and again must not end with one failure. */
+    /** A periodic task must survive a single failure. */
     @Test
     void nodeSurvivesIntermittentOutOfMemory() throws Exception {
         divideOnce();
@@ -297,7 +296,7 @@ class ShardReplicasTest extends TestNodes {
         restart(0);
     }
 
-    /** From the moment on that somebody wants shards until the first is there, the group of all nodes has the data. */
+    /** Between the request for shards and the creation of the first one, the home group holds the data. */
     @Test
     void lagIsReportedWhileTheFirstShardIsCreated() throws Exception {
         beginAnew();
@@ -308,12 +307,12 @@ class ShardReplicasTest extends TestNodes {
         while (node.lag() == 0 && node.member().replica().slots().count() > 0) {
             looks++;
         }
-        // It is 0 for a millisecond at most, and the shard takes seconds.
+        // The lag is 0 for at most a millisecond, while creating the shard takes seconds.
         assertTrue(looks < MANY_POLLS, "it said that its data is never old");
     }
 
     @Test
-    @Order(Integer.MAX_VALUE) // It stays so.
+    @Order(Integer.MAX_VALUE) // The damage is permanent.
     void lagIsReportedDespiteADistrustedReplica() throws Exception {
         divideOnce();
         until(() -> has(nodes.get(0), 2) && isMember(0));
@@ -321,7 +320,7 @@ class ShardReplicasTest extends TestNodes {
         assertTrue(nodes.get(0).lag() >= 0);
     }
 
-    /** A replica stops for its damage if the others are well, so they have to hear of each other's. */
+    /** A damaged replica stops only if its peers are healthy, so replicas must know about each other's damage. */
     @Test
     void damagedReplicaThatKeepsRunningReportsIt() throws Exception {
         beginAnew();

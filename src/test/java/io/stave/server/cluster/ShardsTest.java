@@ -57,7 +57,7 @@ class ShardsTest extends TestNodes {
 
     private static final int COUNTERS = 20;
 
-    /** Counts up on all nodes while something happens; every sum has to come once, and stay. */
+    /** Increments counters on all nodes during a step. Each value must be returned exactly once and persist. */
     private void whileCounting(Step step) throws Exception {
         AtomicBoolean over = new AtomicBoolean();
         List<CompletableFuture<Long>> clients = new ArrayList<>();
@@ -93,9 +93,9 @@ class ShardsTest extends TestNodes {
         void run() throws Exception;
     }
 
-    /** The threads that answer other nodes also read the chunks. */
+    /** The threads that serve peers also read the chunks. */
     @Test
-    @Order(1) // while the group of all nodes has the data
+    @Order(1) // while the home group holds the data
     void peersReadManyChunksConcurrently() throws Exception {
         upload(key("pieces"), new byte[2 * Value.CHUNK_LENGTH]);
         Value found = nodes.get(0).get(key("pieces"), Consistency.QUORUM).join();
@@ -144,7 +144,7 @@ class ShardsTest extends TestNodes {
             byte[] rest = begun.read(Value.CHUNK_LENGTH, Value.CHUNK_LENGTH).join();
             assertArrayEquals(Arrays.copyOfRange(value, Value.CHUNK_LENGTH, value.length), rest);
         }
-        // What a shard has given away is not its data: one with too much would be divided again and again.
+        // Keys that a shard has handed over must not count towards its size, or it would be split repeatedly.
         for (LocalShard shard : nodes.get(0).shards().here()) {
             assertTrue(shard.measure() > total, "it began with all");
             assertEquals(0, shard.bytes());
@@ -182,7 +182,7 @@ class ShardsTest extends TestNodes {
         assertTrue(nodes.get(0).stats().keys() >= names.size(), "those of all shards");
         byte[] value = new byte[2 * Value.CHUNK_LENGTH + 5];
         new Random(1).nextBytes(value);
-        for (NamespacedKey key : List.of(key("long"), key("longer"))) { // which lie in different ones
+        for (NamespacedKey key : List.of(key("long"), key("longer"))) { // in different shards
             upload(key, value);
             Value found = nodes.get(0).get(key, Consistency.QUORUM).join();
             try (Download download = nodes.get(0).open(found)) {
@@ -254,7 +254,7 @@ class ShardsTest extends TestNodes {
             join();
             String last = nodes.get(3).member().self().getEndpoint().toString();
             until(() -> nodes.get(3).shards().here().size() > 0 && isSettled(4));
-            // In the name of the node that leaves, which goes on counting itself.
+            // Send the request through the leaving node, which keeps incrementing.
             try (ClusterClient client = new ClusterClient(directory.resolve("node3"))) {
                 assertFalse(client.remove(last));
                 until(() -> client.hasLeft(last));
@@ -266,7 +266,7 @@ class ShardsTest extends TestNodes {
         });
     }
 
-    /** A node that was removed passes nothing on. */
+    /** A removed node does not forward requests. */
     private static boolean refuses(ClusterService node) {
         try {
             Value unused = node.get(key("a"), Consistency.QUORUM).join();
@@ -276,7 +276,7 @@ class ShardsTest extends TestNodes {
         }
     }
 
-    /** Whether each shard has three replicas, and so many nodes have some. */
+    /** Whether each shard has three replicas, spread over {@code count} nodes. */
     private boolean isSettled(int count) {
         List<ShardInfo> shards = nodes.get(0).shardList();
         return shards.stream().allMatch(shard -> shard.isLed() && shard.nodes().size() == 3)

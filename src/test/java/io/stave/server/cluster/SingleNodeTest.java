@@ -47,7 +47,7 @@ class SingleNodeTest extends TestNodes {
                 .version();
     }
 
-    /** The engine brings it all again. */
+    /** JRaft replays the whole log. */
     @Test
     void logEntriesApplyOnceAcrossRestarts() throws Exception {
         for (int sum = 1; sum <= 3; sum++) {
@@ -56,7 +56,7 @@ class SingleNodeTest extends TestNodes {
         }
     }
 
-    /** Those that were lost may have given the next ones, for locks that somebody still holds. */
+    /** The lost nodes may have issued the next versions, for locks that are still held. */
     @Test
     void quorumRecoveryRaisesVersions() throws Exception {
         assertTrue(put() < 1L << 40);
@@ -90,7 +90,7 @@ class SingleNodeTest extends TestNodes {
                 true));
     }
 
-    /** Or a write that this node has taken alone would wait until another node leads. */
+    /** Otherwise a hand-off on this node would wait until the leader changes. */
     @Test
     void responseWithoutLogTimeFallsBackToTheWallClock() {
         Endpoint node = new Endpoint("127.0.0.2", 1);
@@ -105,7 +105,7 @@ class SingleNodeTest extends TestNodes {
         assertEquals(5_000 - PeerLink.LEEWAY_MILLIS, shards.logTime(9));
     }
 
-    /** Or a write that this node takes alone would overwrite what the new shard has under lower versions. */
+    /** Otherwise a hand-off on this node would overwrite the child shard's data, which has lower versions. */
     @Test
     void postSplitVersionsCountOnlyOnceTheSplitIsKnown() throws Exception {
         beginAnew();
@@ -158,8 +158,8 @@ class SingleNodeTest extends TestNodes {
 
     @Test
     void ttlsAreKeptAndAbsoluteExpiriesTrackTheWallClock() {
-        until(() -> nodes.get(0).acceptsHandOffs()); // Then all nodes are known to have this release.
-        // Another test may have let hours pass in the log, which notes that within a second.
+        until(() -> nodes.get(0).acceptsHandOffs()); // Implies that all nodes are known to run this release.
+        // Another test may have advanced log time by hours. The log records the offset within a second.
         until(() -> Math.abs(timeOfDayInLog() - System.currentTimeMillis()) < 1_000);
         long now = System.currentTimeMillis();
         put("hour", Command.in(HOUR));
@@ -169,22 +169,22 @@ class SingleNodeTest extends TestNodes {
         until(() -> expiresAt("noon", now + 3 * HOUR));
 
         assertNotNull(get("soon"));
-        ahead = 2 * HOUR; // The clock was behind, and is right from now on.
+        ahead = 2 * HOUR; // The clock was slow and is now corrected.
         until(() -> get("soon") == null);
         until(() -> expiresAt("noon", now + 3 * HOUR));
         assertNotNull(get("hour"));
 
-        ahead = -2 * HOUR; // Or it was ahead.
+        ahead = -2 * HOUR; // The clock was fast.
         until(() -> expiresAt("noon", now + 3 * HOUR));
         assertNotNull(get("hour"));
         assertTrue(get("soon") == null, "what has expired stays so");
         ahead = 0;
     }
 
-    /** No entry of the log has said yet that time has gone on. */
+    /** No log entry has advanced log time yet. */
     @Test
     void transactionsSeeNoExpiredKeysOnAnIdleLog() {
-        until(() -> nodes.get(0).acceptsHandOffs()); // Then lifetimes are in the log.
+        until(() -> nodes.get(0).acceptsHandOffs()); // Implies that TTLs are stored in the log.
         put("lock", Command.in(HOUR));
         letPass(2);
         Transaction read = Transaction.of(new Command.Get(key("lock")));

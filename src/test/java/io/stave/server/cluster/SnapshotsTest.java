@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Tests Raft snapshots. */
 class SnapshotsTest extends TestNodes {
 
-    /** Has a node take one; returns whether it has. It may set the margin back at any time. */
+    /** Triggers a snapshot and returns whether it was taken. The node may reset the margin at any time. */
     static boolean snapshot(ClusterService node) {
         Node engine = NodeManager.getInstance().get("data", node.member().self());
         engine.getOptions().setSnapshotLogIndexMargin(0);
@@ -31,7 +31,7 @@ class SnapshotsTest extends TestNodes {
         return answer.join();
     }
 
-    /** A backup had verified the segment before. Who got it would never start again. */
+    /** An earlier backup verified the segment. A node that installed it could never start again. */
     @Test
     void corruptSegmentPreventsASnapshot() throws Exception {
         beginAnew();
@@ -43,7 +43,7 @@ class SnapshotsTest extends TestNodes {
         assertTrue(nodes.get(0).members().get(0).problem().contains("damaged"));
     }
 
-    /** Changes the first byte of a value in the files of the backup, which it shares with the node. */
+    /** Corrupts the first byte of a value in the backup's files, which are shared with the node. */
     private boolean damage(byte[] value) throws IOException {
         try (DirectoryStream<Path> segments = Files.newDirectoryStream(directory.resolve("backup"), "*.seg")) {
             for (Path segment : segments) {
@@ -69,7 +69,7 @@ class SnapshotsTest extends TestNodes {
         assertFalse(Files.exists(old));
     }
 
-    /** Its data is another store by then than the one that it has copied before. */
+    /** By then its store is not the one that it copied for the previous snapshot. */
     @Test
     @Tag("long")
     void nodeTakesSnapshotsAfterInstallingOne() throws Exception {
@@ -82,7 +82,7 @@ class SnapshotsTest extends TestNodes {
         nodes.get(2).checkpoint().join();
         nodes.get(2).close();
         for (int i = 0; i < 2; i++) {
-            // The second one cuts off the log before the first.
+            // The second snapshot truncates the log up to the first.
             run(0, new Add(counter, 1));
             until(() -> snapshot(nodes.get(0)));
             until(() -> snapshot(nodes.get(1)));

@@ -43,7 +43,7 @@ final class StallingLink implements AutoCloseable {
             try {
                 work.run();
             } catch (IOException e) {
-                // One of the ends is closed.
+                // One end has closed.
             }
         });
         thread.setDaemon(true);
@@ -76,12 +76,12 @@ final class StallingLink implements AutoCloseable {
         }
     }
 
-    /** Where to connect to. */
+    /** The address for clients to connect to. */
     Endpoint near() {
         return new Endpoint("127.0.0.1", server.getLocalPort());
     }
 
-    /** Limits each direction of each connection. */
+    /** Limits the bandwidth of each connection in each direction. */
     void throttle(int rate) {
         bytesPerSecond = rate;
     }

@@ -43,7 +43,7 @@ public abstract class TestNodes {
 
     private Path place;
 
-    /** Where the nodes have their data, in {@code node0} and so on. */
+    /** The parent of the data directories {@code node0}, {@code node1} and so on. */
     public Path directory;
 
     public final List<ClusterService> nodes = new ArrayList<>();
@@ -51,13 +51,13 @@ public abstract class TestNodes {
     private boolean isNew;
     private boolean isSpent;
 
-    /** By how much the clocks of all nodes are ahead. */
+    /** The offset added to every node's wall clock. */
     volatile long ahead;
 
-    /** Likewise the monotonic ones, in nanoseconds. */
+    /** The offset added to every node's monotonic clock. */
     public volatile long nanosAhead;
 
-    /** What a test leaves that fails is of no use to the next one. */
+    /** Discards the cluster after a failed test, so that the next test does not inherit its state. */
     @RegisterExtension
     final TestExecutionExceptionHandler failures = (context, failure) -> {
         isSpent = true;
@@ -87,7 +87,7 @@ public abstract class TestNodes {
         nodes.add(open(0));
     }
 
-    /** Has a cluster of one new node for this test alone. */
+    /** Gives this test a fresh single-node cluster. */
     void beginAnew() throws Exception {
         if (!isNew) {
             close();
@@ -96,7 +96,7 @@ public abstract class TestNodes {
         isSpent = true;
     }
 
-    /** Where a node is; nowhere unless a test has several regions. */
+    /** A node's region; empty unless the test uses several. */
     String region(int node) {
         return "";
     }
@@ -141,7 +141,7 @@ public abstract class TestNodes {
         until(() -> joining.health().ready());
     }
 
-    /** Has nodes join until there are so many. */
+    /** Adds nodes until there are {@code count}. */
     void grow(int count) throws IOException {
         while (nodes.size() < count) {
             join();
@@ -173,7 +173,7 @@ public abstract class TestNodes {
         return found.get(0);
     }
 
-    /** Has the time of the log go on. It leaves out what passes while a write is under way, as one may be by itself. */
+    /** Advances log time. This loops, because log time ignores a clock jump during a write, even an internal one. */
     void letPass(long hours) {
         long due = leader().shards().logTime(GroupContext.HOME) + TimeUnit.HOURS.toMillis(hours) * 9 / 10;
         until(() -> {
@@ -183,12 +183,12 @@ public abstract class TestNodes {
         });
     }
 
-    /** A request waits ten seconds for an election, and two on a node that has not reached a leader for long. */
+    /** A request waits ten seconds for an election, but only two on a node that has long been without a leader. */
     static void awaitReady(Collection<ClusterService> nodes) {
         until(() -> nodes.stream().allMatch(node -> node.health().ready()));
     }
 
-    /** Waits until all nodes know that so many do not answer. */
+    /** Waits until every node reports {@code count} unreachable members. */
     void awaitSilence(int count) {
         until(() -> nodes.stream()
                 .allMatch(node -> node.members().stream()
@@ -197,7 +197,7 @@ public abstract class TestNodes {
                         == count));
     }
 
-    /** Fails before the test's own time is up, for then the summary of a build names the line that has waited. */
+    /** Times out before the test does, so that the build summary shows the line that was waiting. */
     public static void until(BooleanSupplier condition) {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(4);
         try {
@@ -222,7 +222,9 @@ public abstract class TestNodes {
                 .number();
     }
 
-    /** For where another node may begin to lead: in long loops, and right after elections, divisions and recoveries. */
+    /**
+     * Executes exactly once across leader changes: for long loops, and right after elections, splits and recoveries.
+     */
     long once(int node, Command command) {
         return once(nodes.get(node % nodes.size()), command);
     }
@@ -231,7 +233,7 @@ public abstract class TestNodes {
         return resultOnce(node, command).number();
     }
 
-    /** A write is sent again to the next leader if it has an idempotency key. */
+    /** Uses an idempotency key, so that the write is retried on the next leader. */
     static Result resultOnce(KeyValueService node, Command command) {
         byte[] id = UUID.randomUUID().toString().getBytes(US_ASCII);
         Idempotency once = new Idempotency(Namespace.DEFAULT, id, new byte[32]);
@@ -246,7 +248,7 @@ public abstract class TestNodes {
         }
     }
 
-    /** Repeats a request about the cluster while it is refused, as it is whenever the leader changes. */
+    /** Retries an admin request while it is rejected, as happens during leader changes. */
     public static void insist(Runnable request) {
         List<ServiceException> refusals = new ArrayList<>();
         try {
@@ -269,7 +271,7 @@ public abstract class TestNodes {
         awaitShards(nodes, count);
     }
 
-    /** Waits until all nodes know of so many shards, and none is still being made. */
+    /** Waits until all nodes know of {@code count} shards and none is still being created. */
     static void awaitShards(List<ClusterService> nodes, int count) {
         until(() -> nodes.stream().allMatch(node -> {
             List<Part> parts = node.shards().map().shards();

@@ -84,7 +84,7 @@ class BackupCommandTest {
         return ask(server, HttpRequest.newBuilder(), path).body();
     }
 
-    /** Has the data of the one node of a cluster spread over two shards. */
+    /** Splits the data of a single-node cluster into two shards. */
     private static void divide(Path data) throws Exception {
         try (ClusterClient client = new ClusterClient(data)) {
             TestNodes.insist(() -> client.split(2));
@@ -100,7 +100,7 @@ class BackupCommandTest {
         }
     }
 
-    /** The system takes some hundred bytes for the address of a socket. */
+    /** The OS limits a Unix socket path to about 100 bytes. */
     @Test
     void serverIsReachableInADirectoryWithALongPath() throws IOException {
         Path data = directory.resolve("d".repeat(200)).resolve("e".repeat(200));
@@ -166,7 +166,7 @@ class BackupCommandTest {
         }
     }
 
-    /** The checkpoint there is one of the store that was moved away. */
+    /** The existing checkpoint belongs to the store that was moved aside. */
     @Test
     void restoredServerCanBeBackedUpAgain() throws IOException {
         Path target = directory.resolve("target");
@@ -188,7 +188,7 @@ class BackupCommandTest {
         }
     }
 
-    /** Without its disk the directory is empty, and looks like a new one. */
+    /** An unmounted directory is empty and looks like a new target. */
     @Test
     void targetMissingAfterARestartIsReported() throws Exception {
         Path target = directory.resolve("target");

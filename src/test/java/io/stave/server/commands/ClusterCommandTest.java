@@ -110,10 +110,10 @@ class ClusterCommandTest {
         }
     }
 
-    /** The address of the node that follows, once there is one alone. */
+    /** Waits until there is exactly one follower and returns its address. */
     private String follower(Path data) throws Exception {
         String status = "";
-        while (status.split(" follows ", -1).length != 2) { // the nodes ask each other once a second
+        while (status.split(" follows ", -1).length != 2) { // nodes poll each other once per second
             status = run(new ClusterStatusCommand(terminal), data);
         }
         return find("(127.0.0.1:\\d+) +follows", status);
@@ -228,7 +228,7 @@ class ClusterCommandTest {
         assertTrue(Files.exists(directory.resolve("store")));
     }
 
-    /** With one node of two: it keeps the writes until the other is back. */
+    /** One of two nodes is up. It keeps the writes until the other returns. */
     @Test
     @Tag("long")
     void isolatedNodeAcceptsPlainWritesAtConsistencyOne() throws Exception {
@@ -281,7 +281,7 @@ class ClusterCommandTest {
         }
     }
 
-    /** Clients for Redis Cluster learn which node leads which slots, and what lies in one slot works together. */
+    /** Redis Cluster clients learn the leader of each slot, and multi-key commands work within a slot. */
     @Test
     @Tag("long")
     void redisClusterClientsDiscoverTheShards() throws Exception {
@@ -307,7 +307,7 @@ class ClusterCommandTest {
                         lettuce.sync().mget("{a}1", "{a}2").stream()
                                 .map(KeyValue::getValue)
                                 .toList());
-                // This client sends a part to each shard by itself.
+                // This client splits the command across shards itself.
                 assertEquals(2L, lettuce.sync().del("key1", "key2"));
             } finally {
                 client.shutdown();

@@ -104,7 +104,7 @@ class ConfigFileTest {
         }
     }
 
-    /** Whoever has data in such a directory must not get an empty store beside it. */
+    /** A user with data in such a directory must not get an empty store next to it. */
     @Test
     void existingDirectoryNamedWithACommentIsNotIgnored() throws IOException {
         Path odd = directory.resolve("shop # where the data is");
@@ -116,7 +116,7 @@ class ConfigFileTest {
         assertThrows(CommandException.class, () -> ConfigFile.read(file, NAMES));
     }
 
-    /** The form of Java's properties, which programs write, is understood as Java does. */
+    /** Generated Java properties files must be parsed as Java parses them. */
     @Property(tries = 500, seed = "41")
     void javaPropertiesOutputIsParsedCompatibly(
             @ForAll

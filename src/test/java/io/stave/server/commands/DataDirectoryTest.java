@@ -58,7 +58,7 @@ class DataDirectoryTest {
         return DataDirectory.checkBackups(data, target).isPresent();
     }
 
-    /** An empty store would keep the directory from joining a cluster, and from a restore. */
+    /** An empty store would prevent both joining a cluster and restoring into the directory. */
     @Test
     void failedStartLeavesNoStore() throws IOException {
         assertTrue(DataDirectory.prepare(directory, false));

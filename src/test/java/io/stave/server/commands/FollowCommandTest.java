@@ -40,7 +40,7 @@ class FollowCommandTest {
     private static final int KILLS = 2;
     private static final int MAX_RUN_MILLIS = 300;
 
-    /** So long a line may be on its way. */
+    /** The maximum delay of a printed line. */
     private static final int PRINTING_MILLIS = 3_500;
 
     @TempDir
@@ -61,7 +61,7 @@ class FollowCommandTest {
                 .start();
     }
 
-    /** Waits until it says that it is younger than something. */
+    /** Waits until the reported lag is below a bound. */
     private static void awaitLag(BufferedReader printed, LongSupplier millis, StringBuilder said) throws IOException {
         double lag = Double.MAX_VALUE;
         while (lag >= millis.getAsLong()) {
@@ -75,7 +75,7 @@ class FollowCommandTest {
         }
     }
 
-    /** Sets all keys of both namespaces to a number, those of each in one batch. */
+    /** Sets all keys of both namespaces to a number, with one batch per namespace. */
     private static void write(HttpClient client, Server server, int number) throws IOException, InterruptedException {
         for (String namespace : List.of("default", "second")) {
             String batch = "[{'op':'put','key':'a','value':'%d'},{'op':'put','key':'b','value':'%d'}]"
@@ -95,7 +95,7 @@ class FollowCommandTest {
         return value == null ? -1 : Integer.parseInt(new String(value.bytes(), UTF_8));
     }
 
-    /** {@return the number that the copy has, which no batch may have reached in part} */
+    /** {@return the number in the copy, after checking that no batch was applied partially} */
     private int copied(String namespace) {
         try (StandaloneService store =
                 StandaloneService.open(directory.resolve("copy/store"), Durability.OS, Map.of())) {
@@ -128,7 +128,7 @@ class FollowCommandTest {
                 Process process = follow(server);
                 try (BufferedReader printed = process.inputReader()) {
                     awaitLag(printed, () -> Long.MAX_VALUE, new StringBuilder());
-                    Thread.sleep(random.nextInt(MAX_RUN_MILLIS)); // the moment of the kill
+                    Thread.sleep(random.nextInt(MAX_RUN_MILLIS)); // randomizes the time of the kill
                 } finally {
                     assertTrue(process.isAlive());
                     int unused = process.destroyForcibly().waitFor();

@@ -86,7 +86,7 @@ class SettingsTest {
         assertNull(settings.certificate());
     }
 
-    /** The server keeps its store below the directory: in that of a program it would be empty, and the data missing. */
+    /** The server keeps its store in a subdirectory, so it would start empty and the data would seem lost. */
     @Test
     void libraryStoreIsRejectedAsADataDirectory() {
         Stave.open(directory).close();
@@ -96,7 +96,7 @@ class SettingsTest {
         assertTrue(refusal.getMessage().contains("itself a store"), refusal.getMessage());
     }
 
-    /** Clients of the cluster would take its answers for those of the node. */
+    /** The cluster's clients would mistake its responses for the node's. */
     @Test
     void standaloneServerDoesNotStartWhereANodeLostItsData() throws IOException {
         Path data = directory.resolve("data");
@@ -107,7 +107,7 @@ class SettingsTest {
         assertTrue(refusal.getMessage().contains("used to hold the data of node 127.0.0.1:1"), refusal.getMessage());
     }
 
-    /** Else the data of whoever tries the server here would become a part of the project. */
+    /** Otherwise the data from trying out the server in a checkout could be committed. */
     @Test
     void defaultDataDirectoryIsIgnoredByGit() throws IOException {
         String data = "/" + settings(Map.of()).data() + "/";
@@ -139,7 +139,7 @@ class SettingsTest {
         assertTrue(settings(Map.of("STAVE_INSECURE", "1")).insecure());
     }
 
-    /** Each line in the file of the packages is a default or an example, and works when its # is taken away. */
+    /** Each line of the packaged file is a default or an example, and must work when uncommented. */
     @Test
     void packagedConfigFileListsEverySetting() throws IOException {
         String lines = Files.readString(Path.of("src/main/package/stave.conf")).replaceAll("(?m)^#(?=[a-z-]+ = )", "");

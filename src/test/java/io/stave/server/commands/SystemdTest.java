@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SystemdTest {
 
-    /** A program takes the place of the one by which systemd is spoken to, and prints what it is to say. */
+    /** A fake {@code systemd-notify} prints its arguments. */
     @Test
     void systemdIsNotifiedOfReadiness(@TempDir Path directory) throws Exception {
         Path program = Files.writeString(directory.resolve("systemd-notify"), "#!/bin/sh\necho \"said $@\"\n");
@@ -38,7 +38,7 @@ class SystemdTest {
         }
     }
 
-    /** To be ended while it starts is no failure either. This one waits for a cluster that does not answer. */
+    /** Termination during startup is not a failure either. This server waits for an unreachable cluster. */
     @Test
     void terminationDuringStartupExitsCleanly(@TempDir Path directory) throws Exception {
         int nobody;

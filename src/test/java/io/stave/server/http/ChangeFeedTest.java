@@ -182,7 +182,7 @@ class ChangeFeedTest {
         return answer.getJsonArray(list).getJsonObject(place);
     }
 
-    /** An answer has 1 MiB of values, and of longer ones the length. */
+    /** A response carries up to 1 MiB of values. For larger ones it gives only the length. */
     @Test
     void valuesAreIncludedUpToTheSizeLimit() throws Exception {
         String cursor = changes("").getString("cursor");
@@ -259,7 +259,7 @@ class ChangeFeedTest {
             cursor = page.getString("cursor");
             more = page.getBoolean("more");
         }
-        keys.remove("key0"); // an earlier change may be shown
+        keys.remove("key0"); // an earlier change may be included
         assertEquals(List.of("key1", "key2", "key3", "key4", "-key0"), keys);
     }
 
@@ -348,7 +348,7 @@ class ChangeFeedTest {
     void shutdownEndsALongPoll() {
         String cursor = changes("").getString("cursor");
         CompletableFuture<HttpResponse<String>> waiting = ask("wait=1m&after=" + cursor);
-        // The connection is there when the next answer has come.
+        // Once the next response arrives, the server has accepted the connection.
         String unused = changes("").getString("cursor");
         long began = System.nanoTime();
         server.close();

@@ -39,7 +39,7 @@ class GreedyClientsTest {
     private static final int MIB = 1 << 20;
     private static final String TOKEN = "one";
 
-    /** A preface of HTTP/2 whose settings leave no window, so that no answer can be sent. */
+    /** An HTTP/2 preface with an initial window of zero, so that no response can be sent. */
     private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\6\4\0\0\0\0\0\0\4\0\0\0\0";
 
     private final List<SocketChannel> greedy = new ArrayList<>();
@@ -61,7 +61,7 @@ class GreedyClientsTest {
                 + (char) flags + "\0\0" + (char) (stream >> 8) + (char) (stream & 0xFF) + payload;
     }
 
-    /** A hundred calls with one message, each under way until the client reads. */
+    /** 100 single-message calls, each of which stays in flight until the client reads. */
     private static String calls(String path, String token, String message) {
         StringBuilder calls = new StringBuilder(PREFACE);
         int length = message.length();
@@ -82,7 +82,7 @@ class GreedyClientsTest {
         return calls.toString();
     }
 
-    /** A hundred lists over HTTP/2. */
+    /** 100 list requests over HTTP/2. */
     private static String lists() {
         StringBuilder lists = new StringBuilder(PREFACE);
         for (int stream = 1; stream < 200; stream += 2) {
@@ -99,7 +99,7 @@ class GreedyClientsTest {
         return lists.toString();
     }
 
-    /** So many puts of short keys that a page of a list is full. */
+    /** A batch with enough short keys to fill a list page. */
     private static byte[] manyKeys() {
         StringBuilder batch = new StringBuilder("[");
         for (int i = 0; i < 10_000; i++) {
@@ -145,7 +145,7 @@ class GreedyClientsTest {
         return requests;
     }
 
-    /** Sends until the server takes no more. */
+    /** Sends until the server stops reading. */
     private void send(int clients, String request) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(request.getBytes(ISO_8859_1));
         for (int i = 0; i < clients; i++) {
@@ -158,7 +158,7 @@ class GreedyClientsTest {
                     Thread.onSpinWait();
                 }
             } catch (IOException e) {
-                // He was refused.
+                // The client was rejected.
             }
         }
     }
@@ -182,7 +182,7 @@ class GreedyClientsTest {
         serve(directory, FEW, requests(), MIB);
     }
 
-    /** What comes in small parts takes many times as much memory as it has bytes, and so does a call. */
+    /** Input in small fragments uses many times its size in memory, and so does a call. */
     @Test
     void manySmallGreedyClientsDoNotStarveOthers(@TempDir Path directory) throws Exception {
         String known = "Authorization: Bearer " + TOKEN + "\r\n";
@@ -197,7 +197,7 @@ class GreedyClientsTest {
                 100);
     }
 
-    /** With how long a value is that somebody else puts meanwhile. */
+    /** {@code length} is the size of the value that a well-behaved client writes concurrently. */
     private void serve(Path directory, int clients, List<String> requests, int length) throws Exception {
         byte[] digest = MessageDigest.getInstance("SHA-256").digest(TOKEN.getBytes(ISO_8859_1));
         Files.writeString(
@@ -226,7 +226,7 @@ class GreedyClientsTest {
                 try {
                     server.getInputStream().transferTo(log);
                 } catch (IOException e) {
-                    // The server has ended.
+                    // The server has exited.
                 }
             });
             reader.start();
@@ -235,7 +235,7 @@ class GreedyClientsTest {
             for (String request : requests) {
                 send(clients, request);
             }
-            // The machine may be busy; a server without memory would never answer.
+            // Allow for a busy machine. A server that is out of memory would never respond.
             long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
             int status;
             do {

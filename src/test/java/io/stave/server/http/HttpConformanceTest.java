@@ -58,7 +58,7 @@ class HttpConformanceTest {
         }
     }
 
-    /** Sends a request on a connection of its own, with a body if it is one that has a body. */
+    /** Sends a request on a new connection, with a body if the method takes one. */
     private static String send(String line, String body, String... headers) {
         String length = line.startsWith("PUT") || line.startsWith("POST") ? "Content-Length: " + body.length() : "a: b";
         return talk(line + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n" + length + "\r\n"
@@ -124,7 +124,7 @@ class HttpConformanceTest {
         assertStatus(200, get("/api/v1/keys/both", "If-None-Match: " + bytes));
         assertEquals("stave-namespace", header("vary", get("/kv/both")));
         assertEquals("no-cache", header("cache-control", get("/kv/both")));
-        // Both name the version that a write depends on.
+        // Both tags identify the version for a conditional write.
         assertStatus(200, get("/kv/both", "If-Match: " + bytes));
         put("/kv/both", "y", "If-Match: " + bytes);
         assertStatus(412, send("PUT /kv/both", "z", "If-Match: " + json));
@@ -165,7 +165,7 @@ class HttpConformanceTest {
         }
     }
 
-    /** Else one who continues a download would join parts of two packed forms of a value. */
+    /** Otherwise a resumed download could join parts of two different compressed encodings. */
     @Test
     void ifRangeDoesNotMatchAWeakTag() {
         put("/kv/part", "12345");
@@ -181,7 +181,7 @@ class HttpConformanceTest {
             assertStatus(400, talk("GET /livez HTTP/1.1\r\n" + host + end));
         }
         assertTrue(talk("GET /livez HTTP/1.0\r\n\r\n").startsWith("HTTP/1.0 200"));
-        // What the first line names counts, so that a web page of that name reaches nothing.
+        // The host in the request line takes precedence, so a web page on that host gets no access.
         assertStatus(421, talk("GET http://example.com/kv/a HTTP/1.1\r\nHost: localhost\r\n" + end));
         assertStatus(404, talk("GET http://localhost/kv/absent HTTP/1.1\r\nHost: example.com\r\n" + end));
     }

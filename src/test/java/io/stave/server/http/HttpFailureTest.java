@@ -131,7 +131,7 @@ class HttpFailureTest {
         }));
     }
 
-    /** The store, until there is a failure: then everything that has an answer later ends with it. */
+    /** Wraps the store. Once a failure is set, every asynchronous call fails with it. */
     private KeyValueService failing() {
         return (KeyValueService) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {KeyValueService.class}, (proxy, method, arguments) -> {
@@ -212,7 +212,7 @@ class HttpFailureTest {
         return response;
     }
 
-    /** Returns how much that was. */
+    /** Returns the number of bytes reserved. */
     private long takeAllMemory() {
         long before = memory.reserved();
         for (long bytes = Integer.MAX_VALUE; bytes > 0; ) {
@@ -221,7 +221,7 @@ class HttpFailureTest {
         return memory.reserved() - before;
     }
 
-    /** Puts a key whose change takes more than a connection may always have; returns the way to ask for it. */
+    /** Writes a key whose change exceeds a connection's guaranteed memory, and returns the path to request it. */
     private String changeLongKey() {
         String cursor = new JsonObject(send("GET", "/api/v1/changes", "").body()).getString("cursor");
         assertEquals(
@@ -248,7 +248,7 @@ class HttpFailureTest {
         executing = () -> executing = () -> {
             long unused = takeAllMemory();
             MemoryBudget.Share greedy = memory.share();
-            greedy.add(Integer.MAX_VALUE); // so that nothing is free, whatever is given back
+            greedy.add(Integer.MAX_VALUE); // keeps memory exhausted even if some is released
         };
         assertEquals(200, send("GET", path + "&values=true", "").statusCode());
     }
@@ -325,7 +325,7 @@ class HttpFailureTest {
         assertEquals(200, send("PUT", "/kv/long", "x".repeat(3_000_000)).statusCode());
     }
 
-    /** Else the client would wait for as many bytes as the value has. */
+    /** Otherwise the client would wait for the value's full length. */
     @Test
     void unreadableLargeValueGivesACorrectlyFramedError() {
         assertEquals(200, send("PUT", "/kv/long", "x".repeat(3_000_000)).statusCode());
@@ -341,7 +341,7 @@ class HttpFailureTest {
     @Test
     void internalErrorLeaksNoDetails() {
         IllegalStateException fault = new IllegalStateException("secret");
-        fault.setStackTrace(new StackTraceElement[0]); // the log gets it
+        fault.setStackTrace(new StackTraceElement[0]); // it is logged
         HttpResponse<String> response = putWith(fault);
         assertEquals(500, response.statusCode());
         assertTrue(response.body().startsWith("{\"error\":\"INTERNAL_ERROR\""), response.body());
@@ -395,9 +395,9 @@ class HttpFailureTest {
                 send("GET", "/api/v1/namespaces", "", "Authorization", basic).body();
         assertTrue(own.startsWith("{\"right\":\"write\",\"namespaces\":[\"shop\"],"), own);
         assertEquals(401, send("GET", "/api/v1/namespaces", "").statusCode());
-        assertEquals(200, send("GET", "/", "").statusCode()); // which asks for the token
+        assertEquals(200, send("GET", "/", "").statusCode()); // the page prompts for the token
 
-        // A browser sends a password with the requests of any page, but never a token.
+        // A browser attaches a password to requests from any page, but never a token.
         String[] page = {"Authorization", basic, "Origin", "http://example.com"};
         assertEquals(403, send("PUT", "/kv/a?namespace=shop", "x", page).statusCode());
         page[1] = "Bearer " + shop;
@@ -427,7 +427,7 @@ class HttpFailureTest {
         }
     }
 
-    /** Two clients would each be told that they have created it. */
+    /** Otherwise two clients could both be told that they created the key. */
     @Test
     void chunkedValueConditionIsCheckedAtCommit() throws IOException {
         int length = Value.CHUNK_LENGTH + 1;
@@ -489,7 +489,7 @@ class HttpFailureTest {
             upload.onNext(UploadRequest.newBuilder()
                     .setPut(PutRequest.getDefaultInstance())
                     .build());
-            while (memory.reserved() == 0) { // it has not begun yet
+            while (memory.reserved() == 0) { // the upload has not started yet
                 Thread.onSpinWait();
             }
             pass(SlowClients.BODY_SECONDS + 1);
@@ -511,12 +511,12 @@ class HttpFailureTest {
         passed.join();
     }
 
-    /** Sends part of a request, reads what comes at once, lets time pass, and returns what is said in the end. */
+    /** Sends a partial request, reads the immediate response, advances time and returns the final response. */
     private String sendHalf(String half, String first) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.getOutputStream().write(half.getBytes(UTF_8));
             assertEquals(first, new String(socket.getInputStream().readNBytes(first.length()), UTF_8));
-            assertEquals(200, send("GET", "/livez", "").statusCode()); // By then the server has read it.
+            assertEquals(200, send("GET", "/livez", "").statusCode()); // By now the server has read it.
             CompletableFuture<String> last = CompletableFuture.supplyAsync(() -> {
                 try {
                     return new String(socket.getInputStream().readAllBytes(), UTF_8);

@@ -100,7 +100,7 @@ class HttpFrontEndTest {
         assertEquals("application/json", header(response, "Content-Type"));
     }
 
-    /** What comes back until the server closes the connection. */
+    /** Sends a request and reads until the server closes the connection. */
     private static String talk(String request) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.httpPort())) {
             socket.setSoTimeout(60_000);
@@ -167,7 +167,7 @@ class HttpFrontEndTest {
                     "{\"key\":\"hash\",\"type\":\"hash\"," + fields + ",\"version\":"
                             + tag(get("/kv/hash")).replace("\"", "") + ",\"ttl\":null}\n",
                     text(get("/api/v1/keys/hash")));
-            // As it is stored it can be put again, which 'stave import' does.
+            // The stored encoding can be written back, as 'stave import' does.
             byte[] stored = {1, 'a', 1, '1', 1, 'b', 0, 1, 'a', 1, '2'};
             assertEquals(
                     200,

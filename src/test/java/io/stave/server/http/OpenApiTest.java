@@ -46,7 +46,7 @@ class OpenApiTest {
     private static final Path SOURCES = Path.of("src/main/java/io/stave/server/http");
     private static final Set<String> METHODS = Set.of("get", "head", "put", "post", "delete");
 
-    /** Headers that are HTTP's own business, or that browsers alone send and read. */
+    /** Headers that belong to HTTP itself or that only browsers use. */
     private static final Set<String> NOT_DESCRIBED = Set.of(
             "authorization", // a security scheme
             "content-length",
@@ -97,7 +97,7 @@ class OpenApiTest {
         }
     }
 
-    /** What a part says, wherever that stands. */
+    /** Resolves a {@code $ref}, if the node has one. */
     private static JsonObject follow(Object part) {
         JsonObject found = (JsonObject) part;
         String reference = found.getString("$ref");
@@ -149,7 +149,7 @@ class OpenApiTest {
         StringBuilder text = new StringBuilder();
         try (Stream<Path> files = Files.walk(SOURCES)) {
             for (Path file : (Iterable<Path>) files.filter(Files::isRegularFile).sorted()::iterator) {
-                // What only gRPC has is no part of this description.
+                // The OpenAPI document does not cover gRPC.
                 if (!file.getFileName().toString().startsWith("Grpc")) {
                     text.append(Files.readString(file));
                 }
@@ -181,7 +181,7 @@ class OpenApiTest {
     void everyParameterIsDocumented() {
         forEachOperation((path, method, operation) -> {
             if (method.equals("head")) {
-                return; // its answer does not say why, and it is served as GET is
+                return; // its response has no error body, and it is served like GET
             }
             if (path.equals("/readyz")) {
                 // Probes ignore unknown parameters, which monitors add to defeat caches.
@@ -209,9 +209,9 @@ class OpenApiTest {
                     .orElse(name.replace("HttpHeaders.", "").replace('_', '-').toLowerCase(Locale.ROOT));
             read.add(literal);
         }
-        Set<String> described = new TreeSet<>(Set.of("content-type")); // of a put
+        Set<String> described = new TreeSet<>(Set.of("content-type")); // for a put
         read.removeAll(NOT_DESCRIBED);
-        read.remove("content-range"); // a put with it is refused
+        read.remove("content-range"); // a put with this header is rejected
         read.add("content-type");
         forEachOperation((path, method, operation) ->
                 parameters(operation, "header").forEach(name -> described.add(name.toLowerCase(Locale.ROOT))));
@@ -227,7 +227,7 @@ class OpenApiTest {
             known.add(made.group(1) + " " + made.group(2));
         }
         for (Reason reason : Reason.values()) {
-            if (reason != Reason.MOVED) { // which the servers of a cluster keep among themselves
+            if (reason != Reason.MOVED) { // internal to the cluster
                 HttpException refusal = HttpException.of(new ServiceException(reason, ""));
                 known.add(refusal.status() + " " + refusal.code());
             }
@@ -246,12 +246,12 @@ class OpenApiTest {
                         .map(String::valueOf)));
     }
 
-    /** Sends requests to each operation until all that is said of its answers was seen. */
+    /** Exercises each operation until all its documented responses have been seen. */
     @Test
     void responsesMatchTheSchema() {
         Vertx vertx = Vertx.vertx();
         try {
-            // The validator does not know that a type may be any.
+            // The validator does not support wildcard media types.
             String narrowed = description.encode().replace("*/*", "application/octet-stream");
             OpenAPIContract contract = OpenAPIContract.from(vertx, new JsonObject(narrowed))
                     .toCompletionStage()
@@ -309,7 +309,7 @@ class OpenApiTest {
         }
     }
 
-    /** What was answered to whom, and which headers it had. */
+    /** The responses and headers seen for each operation. */
     private static final class Answers {
         private final ResponseValidator validator;
         private final Map<String, Set<String>> seen = new TreeMap<>();
@@ -342,7 +342,7 @@ class OpenApiTest {
             forEachOperation((path, method, operation) -> {
                 JsonObject responses = operation.getJsonObject("responses");
                 for (String status : responses.fieldNames()) {
-                    // It takes a cluster that nobody leads to see a 202: ClusterCommandTest.
+                    // A 202 requires a leaderless cluster; see ClusterCommandTest.
                     if (!Set.of("default", "503", "202").contains(status)) {
                         Set<String> names = new TreeSet<>();
                         follow(responses.getValue(status))

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class RequestMetricsTest {
 
-    /** Whoever tries the server for the first time would read a warning for each of the commands. */
+    /** Otherwise a first-time user would see a warning for every command. */
     @Test
     void slowRequestsAreLoggedExceptTheFirst() {
         List<String> logged = new ArrayList<>();
@@ -36,7 +36,7 @@ class RequestMetricsTest {
         };
         Logger log = Logger.getLogger("io.stave");
         Level before = log.getLevel();
-        log.setLevel(Level.WARNING); // other tests may have had no use for it
+        log.setLevel(Level.WARNING); // other tests may have silenced it
         log.addHandler(handler);
         try {
             RequestMetrics.Kind put =
@@ -52,7 +52,7 @@ class RequestMetricsTest {
         assertTrue(logged.get(0).endsWith("second"), logged.toString());
     }
 
-    /** Terminals obey control characters, and show a line in another order if a text says so. */
+    /** Terminals interpret control characters and bidirectional overrides. */
     @Test
     void userInputIsEscapedInTheLog() {
         assertEquals("/kv/a ä 😀", RequestMetrics.sanitize("/kv/a ä 😀"));

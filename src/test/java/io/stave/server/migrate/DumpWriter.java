@@ -7,7 +7,7 @@ import java.util.Arrays;
 /** Builds RDB files for tests. Numbers are written as single bytes, and strings with a length prefix. */
 final class DumpWriter {
 
-    // The field a with the value 1, as Redis has packed it in different versions.
+    // The field a with the value 1, in the encodings of different Redis versions.
     static final String ZIPMAP = "\1\1a\1\0001\377";
     static final String ZIPLIST = "\20\0\0\0\15\0\0\0\2\0\0\1a\3\362\377";
     static final String LISTPACK = "\14\0\0\0\2\0\201a\2\1\1\377";
@@ -32,7 +32,7 @@ final class DumpWriter {
         return this;
     }
 
-    /** In as few bytes as Redis takes. */
+    /** Writes a length in the shortest RDB encoding. */
     private void length(int length) {
         if (length < 1 << 6) {
             out.write(length);
@@ -52,14 +52,14 @@ final class DumpWriter {
         return zeros;
     }
 
-    /** The dump without a checksum. */
+    /** Ends the dump without a checksum. */
     byte[] end() {
         out.write(255);
         out.writeBytes(new byte[Long.BYTES]);
         return out.toByteArray();
     }
 
-    /** The dump with the checksum that versions from 5 on have: CRC-64 with the polynomial of Jones, bit by bit. */
+    /** Ends the dump with the checksum of RDB version 5 and later: CRC-64/Jones, computed bit by bit. */
     byte[] endWithChecksum() {
         out.write(255);
         long sum = 0;
@@ -76,21 +76,21 @@ final class DumpWriter {
     }
 
     /**
-     * A dump with strings in each way in which Redis has ever stored them, and a key of each other type and encoding up
-     * to version 11. One string expired in 2004.
+     * A dump with every string encoding that Redis has used, and one key of each other type and encoding up to version
+     * 11. One string expired in 2004.
      */
     static byte[] everything() {
         String text = "a text that is longer than sixty-three bytes, so that its length takes two of them";
         DumpWriter dump = new DumpWriter("REDIS0011")
                 .add(250, "redis-ver", "7.2.4", 250, "redis-bits", 0xc0, 64)
-                .add(247, 1, 2, 7, 0) // what a module says for itself
+                .add(247, 1, 2, 7, 0) // auxiliary module data
                 .add(245, "#!lua name=functions")
                 .add(254, 0, 251, 0x40, 100, 1, 244, 1, 2, 0)
                 .add(0, "empty", "", 0, text, text, 0, "long", "l".repeat(20_000))
                 .add(0, "8", 0xc0, 8, 0, "-128", 0xc0, 0x80, 0, "32767", 0xc1, 0xff, 0x7f, 0, "-2", 0xc1, 0xfe, 0xff)
                 .add(0, "2147483647", 0xc2, 0xff, 0xff, 0xff, 0x7f, 0, "-1", 0xc2, 0xff, 0xff, 0xff, 0xff)
                 .add(0, 0xc0, 7, 0xc0, 7)
-                // 'a', ten times the byte before, and 'bc' with a reference to both that is longer than they are
+                // 'a', the previous byte ten times, then 'bc' with a back reference that overlaps its own output
                 .add(0, "packed", 0xc3, 10, 18, 0, 97, 7 << 5, 1, 0, 1, 98, 99, 3 << 5, 1)
                 .add(248, 5, 249, 200, 0, "used", "lately")
                 .add(252, 0xff, 0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0, "expiring", "x")
@@ -107,7 +107,7 @@ final class DumpWriter {
             dump.add(type, "stream", 0, zeros(8), 1, "group", 1, 2, 3, pending)
                     .add(1, "consumer", zeros(type == 19 ? 8 : 16), 1, zeros(16));
         }
-        // The name has nine letters of six bits each: "ABCDEFGHI" are 0 to 8, before a version of ten bits.
+        // The module id is nine 6-bit characters ("ABCDEFGHI" is 0 to 8), followed by a 10-bit version.
         dump.add(7, "module", 0x81, 0, 0x10, 0x83, 0x10, 0x51, 0x87, 0x20, 1)
                 .add(1, 5, 2, 6, 3, zeros(4), 4, zeros(8), 5, "text", 0);
         return dump.add(254, 3, 0, "elsewhere", "value").endWithChecksum();

@@ -123,7 +123,7 @@ class NamespaceCopyTest {
         } while (!copy.isComplete());
     }
 
-    /** Follows until a key has a value; the last change may not have reached the feed when its write is answered. */
+    /** Follows until a key has a value. A write may be acknowledged before it reaches the feed. */
     private void until(NamespaceCopy copy, String key, String value) throws IOException {
         while (!value.equals(all().get(key))) {
             copy.step(1_000);
@@ -159,14 +159,14 @@ class NamespaceCopyTest {
     @Test
     void copyServesTheSameDataAsTheSource() throws Exception {
         List<String> keys = List.of("text", "%00%ff", "short?ttl=1h", "long?ttl=2h", "m1", "m2", "m3", "hash", "odd");
-        for (boolean follows : new boolean[] {false, true}) { // from a list, and then from changes
+        for (boolean follows : new boolean[] {false, true}) { // first from a listing, then from the change feed
             byte[] some = {(byte) (follows ? 1 : 0)};
             put(server, "text", some, "Content-Type", "text/css", "Content-Encoding", "gzip");
             put(server, "%00%ff", some);
             put(server, "short?ttl=1h", some);
             put(server, "long?ttl=2h", random(follows ? 2_500_000 : 3_000_000), "Content-Type", "image/png");
             for (String key : List.of("m1", "m2", "m3")) {
-                put(server, key, random(follows ? 700_000 : 800_000)); // an answer has one of them
+                put(server, key, random(follows ? 700_000 : 800_000)); // only one fits in a response
             }
             try (Jedis redis = new Jedis("127.0.0.1", server.redisPort(), 60_000)) {
                 redis.hset("hash", "name", follows ? "lamp" : "table");
@@ -209,7 +209,7 @@ class NamespaceCopyTest {
         assertEquals(Map.of("a", "9", "b", "9", "c", "9", "end", "1"), all());
     }
 
-    /** A list shows it too, which the changes would lag behind otherwise. */
+    /** A listing includes unsynced writes, so the change feed must not lag behind it. */
     @Test
     void copyIncludesUnsyncedWrites() throws Exception {
         put("a", "1");
@@ -232,7 +232,7 @@ class NamespaceCopyTest {
         open();
         NamespaceCopy second = copy(server.httpPort(), 2);
         complete(second);
-        assertEquals(3, second.copied()); // the list went on
+        assertEquals(3, second.copied()); // the listing resumed
         store.close();
         put("key1", "2");
         open();
@@ -332,7 +332,7 @@ class NamespaceCopyTest {
         assertEquals(200, send(server, "DELETE", "/kv/a", new byte[0]).statusCode());
         storeCursor(FeedPosition.of(reached.id(), Long.MAX_VALUE / 2).encode());
         assertRefused(copy(server.httpPort(), 10), "another history");
-        storeCursor(FeedPosition.of(reached.id() + 1, 1).encode()); // the nodes that a recovery left behind
+        storeCursor(FeedPosition.of(reached.id() + 1, 1).encode()); // the nodes abandoned by a recovery
         assertRefused(copy(server.httpPort(), 10), "not the server");
         storeCursor(FeedPosition.of(reached.id() - 1, 1).encode());
         complete(copy(server.httpPort(), 10));
@@ -382,7 +382,7 @@ class NamespaceCopyTest {
                 .encode());
     }
 
-    /** Answers in order, each for a path that has a part; an answer may end too early. */
+    /** A scripted response to a request whose path contains {@code path}. It may be truncated. */
     private record CannedResponse(String path, int status, byte[] body, int sent) {
 
         CannedResponse(String path, String json) {
@@ -394,7 +394,7 @@ class NamespaceCopyTest {
         }
     }
 
-    /** Stands for a server: gives each connection one answer, and closes it. */
+    /** A fake server that sends one response per connection and then closes it. */
     private static ServerSocket script(Queue<CannedResponse> answers, List<String> ranges) throws IOException {
         ServerSocket script = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
         Thread thread = new Thread(() -> {
@@ -422,7 +422,7 @@ class NamespaceCopyTest {
         return script;
     }
 
-    /** A cluster may show a newer value than that of the change, which may be a part of a batch. */
+    /** A cluster may return a value that is newer than the change, and that value may be part of a batch. */
     @Test
     void waitsForTheBatchOfANewerValue() throws Exception {
         String b = "{'key':'b','version':5,'deleted':false,'value':'MQ==','encoding':'base64'}";
@@ -451,7 +451,7 @@ class NamespaceCopyTest {
             copy.step(0);
             assertEquals(Map.of("a", "1", "b", "1"), all());
             assertTrue(copy.isComplete());
-            copy.step(0); // it has expired, and no change will say so
+            copy.step(0); // it has expired, which the feed does not report
             assertEquals(Map.of("b", "1"), all());
         }
     }

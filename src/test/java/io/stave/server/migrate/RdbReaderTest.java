@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Tests parsing of Redis RDB files. */
 class RdbReaderTest {
 
-    /** Counts what it is given, and keeps the strings as text. */
+    /** Counts the keys it receives and keeps the strings as text. */
     private static final class Found implements ImportSink {
         private final Map<String, Integer> kinds = new TreeMap<>();
         private final Map<String, String> strings = new TreeMap<>();
@@ -102,7 +102,7 @@ class RdbReaderTest {
         assertThrows(RdbException.class, () -> read(dump, dump.length));
     }
 
-    /** Their layouts are those of the sources of Redis 8 and Valkey 9. */
+    /** The layouts follow the sources of Redis 8 and Valkey 9. */
     @Test
     void typesOfNewerRedisVersionsAreSkipped() throws IOException {
         Object[] stream = join(0, zeros(8), 1, "group", zeros(3), 0, 1, "consumer", zeros(16), 0);
@@ -139,7 +139,7 @@ class RdbReaderTest {
                                 zeros(4),
                                 2,
                                 5,
-                                0, // what a module says about the next key
+                                0, // module metadata for the next key
                                 0,
                                 "key",
                                 "value")),
@@ -149,7 +149,10 @@ class RdbReaderTest {
                 redis.kinds.toString());
     }
 
-    /** A field that has expired is gone; a hash with others that will is left out, for they would stay for ever. */
+    /**
+     * Expired fields are dropped. A hash with fields that have yet to expire is skipped, as they would become
+     * permanent.
+     */
     @Test
     void expiringHashFieldsDoNotBecomePermanent() throws IOException {
         Object[] never = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
@@ -201,7 +204,7 @@ class RdbReaderTest {
         return bytes.toByteArray();
     }
 
-    /** Each kind of entry, as the sources of Redis describe them. */
+    /** Every entry type, as described in the Redis sources. */
     @Test
     void packedStringsAndNumbers() {
         Object[] entries = {
@@ -215,9 +218,9 @@ class RdbReaderTest {
                 unpacked(PackedStrings.ofZiplist(bytes(zeros(10), entries, 0xff))));
         Object[] newer = {
             join(0, 1, 0x7f, 1, 0x82, "ab", 3),
-            join(0xdf, 0xff, 2, 0xcf, 0xff, 2), // -1 and the greatest of 13 bits
+            join(0xdf, 0xff, 2, 0xcf, 0xff, 2), // -1 and the largest 13-bit value
             join(0xe1, 0x2c, "x".repeat(300), zeros(2)),
-            // 16,378 bytes are the first whose length takes three
+            // 16,378 bytes is the smallest size that needs a three-byte back length
             join(0xf0, 0xfa, 0x3f, 0, 0, "x".repeat(16_378), zeros(3)),
             join(0xf1, 0, 0x80, 3, 0xf2, 0xff, 0xff, 0xff, 4, 0xf3, 0, 0, 0, 0x80, 5, 0xf4, zeros(7), 0x80, 9)
         };
@@ -258,7 +261,7 @@ class RdbReaderTest {
         assertThrows(RdbException.class, () -> readBefore(set + "*x"));
     }
 
-    /** {@code redis-cli --rdb -} passes on the mark with which Redis ends what it sends to replicas. */
+    /** {@code redis-cli --rdb -} passes through the EOF marker that Redis sends to replicas. */
     @Test
     void redisCliEofMarkerIsNotACommand() throws IOException {
         assertEquals(0, readBefore("8b5a5868e0603d8358c3cfd62f5029ed18bb16ba").commands());
@@ -288,7 +291,7 @@ class RdbReaderTest {
         }
     }
 
-    /** Whatever is in a file, it is read or complained about: no other exception, no endless loop, no huge array. */
+    /** Any input is parsed or rejected: no other exception, endless loop or huge allocation. */
     @Test
     void corruptionIsReported() throws IOException {
         Random random = new Random(7);

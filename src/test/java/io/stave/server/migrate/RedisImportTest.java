@@ -51,7 +51,7 @@ class RedisImportTest {
     @TempDir
     private Path directory;
 
-    /** What a command has said. */
+    /** A command's exit code and output. */
     private record Run(int code, String out) {}
 
     private static Run run(String... arguments) throws IOException {
@@ -116,7 +116,7 @@ class RedisImportTest {
             from.set("late", "l", SetParams.setParams().exAt(4_000_000_000L));
             to.set("key-7", "other");
             to.set("own", "stays");
-            long seconds = 0; // Lifetimes are sent as such, so an expiry moves by the time that it is on its way.
+            long seconds = 0; // Expiries are sent as TTLs, so they shift by the transfer time.
             for (int time = 0; time < 2; time++) {
                 long began = System.nanoTime();
                 Run run = run(redis(old), to(server));
@@ -152,7 +152,7 @@ class RedisImportTest {
                 from.hset("user:" + i, Map.of("name", "name" + i, "", "x"));
             }
             byte[] key = {0, -1};
-            from.hset(key, random(100), random(3 << 18)); // too long for a batch
+            from.hset(key, random(100), random(3 << 18)); // too large for a batch
             from.expire("user:7", 900);
             to.hset("user:8", "old", "gone");
             Run run = run(redis(old), to(server));
@@ -205,7 +205,7 @@ class RedisImportTest {
             assertTrue(both.code == 1 && both.out.contains("it does not use TLS"), both.out);
             Run secure = run("rediss://127.0.0.1:" + old.redisPort(), to(old));
             assertTrue(secure.code == 1 && secure.out.contains("for plaintext, start the address"), secure.out);
-            // Back over the port for the Redis protocol, with TLS too.
+            // Import it back through the Redis port, also over TLS.
             Run back = run("rediss://:" + token + "@127.0.0.1:" + server.redisPort(), to(old), "--ca=" + certificate);
             assertEquals(0, back.code, back.out);
         }
@@ -255,7 +255,7 @@ class RedisImportTest {
                 Jedis to = client(server);
                 Jedis from = new Jedis("127.0.0.1", port, 60_000)) {
             from.auth("p@ss");
-            from.set("text", "planet ".repeat(1_000)); // which it packs
+            from.set("text", "planet ".repeat(1_000)); // Redis compresses this
             from.set("number", "-12345");
             from.set("expiring", "x", SetParams.setParams().ex(1_000));
             from.hset("hash", "field", "value");
@@ -288,7 +288,7 @@ class RedisImportTest {
         }
     }
 
-    /** Of a user who may do no more than read keys, and of one whose dump is followed by other writes. */
+    /** Covers a user who may only read keys, and one whose dump is followed by further writes. */
     @Test
     void aclUserWithFiveReadCommandsSuffices() throws Exception {
         Path program = Path.of("/usr/bin/redis-server");
@@ -334,7 +334,7 @@ class RedisImportTest {
         }
     }
 
-    /** Answers as a server of a Redis Cluster, which says of most keys that another one has them. */
+    /** Acts as a Redis Cluster node that redirects most keys to another node. */
     private static void answerAsPart(ServerSocket server) {
         try (Socket client = server.accept();
                 BufferedReader words = new BufferedReader(
@@ -366,7 +366,7 @@ class RedisImportTest {
         }
     }
 
-    /** The server takes the writes of a batch one by one, and may refuse in the middle. */
+    /** The server applies a batch's writes one by one and may reject one midway. */
     @Test
     void rejectedImportDoesNotClaimNothingWasImported() throws IOException {
         DumpWriter dump = new DumpWriter("REDIS0009");
@@ -426,7 +426,7 @@ class RedisImportTest {
 
     private record Redis(Process process, int port) {}
 
-    /** Starts it on a port that is free; if another program takes that meanwhile, it ends, and gets another port. */
+    /** Starts Redis on a free port, and retries with another if a different process takes the port first. */
     private Redis startRedis(Path program) throws IOException {
         Path log = directory.resolve("log");
         for (int attempt = 0; attempt < 10; attempt++) {
@@ -455,14 +455,14 @@ class RedisImportTest {
                     client.auth("p@ss");
                     return new Redis(process, port);
                 } catch (JedisException e) {
-                    Thread.onSpinWait(); // it has not begun to listen, or is about to end
+                    Thread.onSpinWait(); // not listening yet, or about to exit
                 }
             }
         }
         throw new AssertionError("redis-server does not start: " + Files.readString(log));
     }
 
-    /** An import speaks to two servers. */
+    /** An import connects to two servers. */
     @Test
     void unreachableServerIsNamedInTheError() throws IOException {
         int port;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that a server with the minimum heap survives any request and keeps serving other clients. */
 class GreedyClientsTest {
 
-    /** It ends at the first failure of this kind, so that none goes unnoticed. */
+    /** The server exits on the first OutOfMemoryError, so that none goes unnoticed. */
     private static final String[] FLAGS = {"-Xmx64m", "-XX:+ExitOnOutOfMemoryError", "-XX:+UseSerialGC"};
 
     private static final int CLIENTS = 4;
@@ -79,7 +79,7 @@ class GreedyClientsTest {
         return all.toByteArray();
     }
 
-    /** A command with so many words, which are numbers and, the first two, names of long values. */
+    /** A command with {@code count} arguments: the first two name large values, and the rest are numbers. */
     private static byte[] command(String name, int count) {
         Object[] words = new Object[count];
         for (int i = 0; i < count; i++) {
@@ -88,7 +88,7 @@ class GreedyClientsTest {
         return RawClient.command(words);
     }
 
-    /** Many clients send the same, and read nothing. */
+    /** Many clients send the same request and read nothing. */
     private static void send(String what, byte[]... parts) throws Exception {
         List<RawClient> clients = new ArrayList<>();
         try {
@@ -101,7 +101,7 @@ class GreedyClientsTest {
                             client.send(part);
                         }
                     } catch (SocketException e) {
-                        // The server has had enough of this one, or the test has.
+                        // The server or the test has closed this connection.
                     } catch (IOException e) {
                         throw new AssertionError(e);
                     }

@@ -54,14 +54,13 @@ public final class RawClient implements AutoCloseable {
         socket.getOutputStream().write(bytes);
     }
 
-    /** Says that nothing more will be sent. */
     void endSending() throws IOException {
         socket.shutdownOutput();
     }
 
     /**
-     * Carries out lines like {@code GET a => 1}. What stands before a star is enough of a reply; {@code :~100} is a
-     * number of seconds that may have become less since.
+     * Runs lines like {@code GET a => 1}. A trailing star matches any suffix of the reply, and {@code :~100} matches a
+     * TTL in seconds that may have decreased since.
      */
     public void play(String script) throws IOException {
         for (String line : script.strip().split("\n")) {
@@ -92,7 +91,7 @@ public final class RawClient implements AutoCloseable {
         return line.toString(StandardCharsets.ISO_8859_1);
     }
 
-    /** The next reply. */
+    /** Reads the next reply. */
     public String read() throws IOException {
         String line = line();
         return switch (line.charAt(0)) {
@@ -134,12 +133,12 @@ public final class RawClient implements AutoCloseable {
         return items.toString();
     }
 
-    /** {@return whether the server has closed the connection, once it has sent or done something} */
+    /** {@return whether the server has closed the connection; blocks until it does or sends data} */
     boolean isClosed() throws IOException {
         try {
             return in.read() < 0;
         } catch (java.net.SocketException e) {
-            return true; // closed before it had read everything
+            return true; // the server closed it with unread input
         }
     }
 

@@ -93,7 +93,7 @@ class RedisConnectionTest {
         }
     }
 
-    /** They are sent to the store together, and one of them does not fit. */
+    /** The commands go to the store as one batch, and one of them exceeds the quota. */
     @Test
     void eachPipelinedCommandGetsItsOwnReply(@TempDir Path limited) throws IOException {
         Namespace small = Namespace.of("small");
@@ -265,7 +265,7 @@ class RedisConnectionTest {
         }
     }
 
-    /** A front end without a server around it, for which time can pass. */
+    /** A front end without a server, with a clock that the test controls. */
     private static final class BareFrontEnd extends AbstractVerticle {
         private final ServerContext shared;
         private final MeterRegistry registry;
@@ -394,7 +394,7 @@ class RedisConnectionTest {
                 }
                 assertTrue(client.call("EXEC").startsWith("[+PONG, "));
                 while (memory.reserved() > 0) {
-                    Thread.onSpinWait(); // the reply is there a moment before
+                    Thread.onSpinWait(); // the reply arrives slightly earlier
                 }
             }
         } finally {
@@ -402,7 +402,7 @@ class RedisConnectionTest {
         }
     }
 
-    /** In a cluster a read takes a while, and sees what was written meanwhile. */
+    /** In a cluster a read takes a while, and would see writes made in the meantime. */
     @Test
     void writesDoNotOvertakePrecedingReads(@TempDir Path directory) throws Exception {
         CompletableFuture<Void> current = new CompletableFuture<>();
@@ -432,7 +432,7 @@ class RedisConnectionTest {
                 commands.writeBytes(RawClient.command("GET", "a"));
                 client.send(commands.toByteArray());
                 asked.acquire();
-                assertEquals("+PONG", other.call("PING")); // by when the event loop is through with the commands
+                assertEquals("+PONG", other.call("PING")); // by now the event loop has processed the commands
                 assertEquals(1, writes.get());
                 current.complete(null);
                 assertEquals("1", client.read());
@@ -444,7 +444,7 @@ class RedisConnectionTest {
         }
     }
 
-    /** Else those that are left after thousands of long values have been asked for would hold up everybody. */
+    /** Otherwise thousands of leftover reads of large values would stall all other clients. */
     @Test
     void pendingReadsOfAClosedConnectionAreDropped(@TempDir Path directory) throws Exception {
         CompletableFuture<Void> first = new CompletableFuture<>();
@@ -464,7 +464,7 @@ class RedisConnectionTest {
                             written.release();
                             return method.invoke(store, arguments);
                         }
-                        if (reads.incrementAndGet() == 1) { // all together, and then one by one
+                        if (reads.incrementAndGet() == 1) { // first as a batch, then one by one
                             return CompletableFuture.failedFuture(
                                     new ServiceException(Reason.VALUE_TOO_LONG, "for a test"));
                         }
@@ -479,7 +479,7 @@ class RedisConnectionTest {
                             .write("MGET a b\r\nMGET a b\r\nMGET a b\r\nSET b 1\r\n"
                                     .getBytes(StandardCharsets.US_ASCII));
                     asked.acquire();
-                    client.setSoLinger(true, 0); // or he might still want the replies
+                    client.setSoLinger(true, 0); // otherwise the client might still want the replies
                 }
                 while (other.call("CLIENT", "LIST").contains("cmd=set")) {
                     Thread.onSpinWait();
@@ -494,7 +494,7 @@ class RedisConnectionTest {
         }
     }
 
-    /** As those of other nodes do. */
+    /** Values arrive late when they come from other nodes. */
     @Test
     void readsReserveMemoryBeforeTheirValuesArrive(@TempDir Path directory) throws IOException {
         Vertx vertx = Vertx.vertx();
@@ -524,7 +524,7 @@ class RedisConnectionTest {
         }
     }
 
-    /** Any web page can cause them. */
+    /** Any web page can trigger such requests. */
     @Test
     void httpRequestsAreLoggedOncePerMinute(@TempDir Path store) throws IOException {
         AtomicInteger warnings = new AtomicInteger();
@@ -542,7 +542,7 @@ class RedisConnectionTest {
             public void close() {}
         };
         Level before = log.getLevel();
-        log.setLevel(Level.WARNING); // other tests may have had no use for it
+        log.setLevel(Level.WARNING); // other tests may have silenced it
         log.addHandler(handler);
         Vertx vertx = Vertx.vertx();
         try (StandaloneService service = StandaloneService.open(store.resolve("store"), Durability.OS, Map.of())) {
@@ -561,7 +561,7 @@ class RedisConnectionTest {
         }
     }
 
-    /** A store some of whose methods throw. */
+    /** Wraps a store so that some of its methods throw. */
     private static KeyValueService failing(KeyValueService store, Map<String, Throwable> failures) {
         return (KeyValueService) Proxy.newProxyInstance(
                 KeyValueService.class.getClassLoader(),
@@ -624,7 +624,7 @@ class RedisConnectionTest {
                 try (RawClient client = new RawClient(alone.port)) {
                     assertTrue(client.call(command, "a").startsWith("-ERR"));
                 } catch (EOFException e) {
-                    // The connection was closed, which tells it too.
+                    // Closing the connection also signals the failure.
                 }
             }
         } finally {
@@ -632,7 +632,7 @@ class RedisConnectionTest {
         }
     }
 
-    /** Who reads slowly gets the last value of a long reply too, though it was replaced meanwhile. */
+    /** A slow reader must still get the last value of a long reply, even if it has been overwritten since. */
     @Test
     void allValuesOfAReplyArePinnedWhileItIsSent(@TempDir Path directory) throws Exception {
         Semaphore opened = new Semaphore(0);

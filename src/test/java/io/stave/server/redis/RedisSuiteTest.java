@@ -45,7 +45,7 @@ class RedisSuiteTest {
     private static final String TAGS = "-slow -needs:debug -needs:repl -needs:save -needs:reset "
             + "-needs:config-maxmemory -needs:config-resetstat -needs:pfdebug";
 
-    /** The tests talk to each other through a port that is so far before the one that they are given. */
+    /** The Redis tests coordinate through a port this far below the base port. */
     private static final int BEFORE_BASE = 32;
 
     private static int freePort() throws IOException {
@@ -63,17 +63,17 @@ class RedisSuiteTest {
                 Files.createSymbolicLink(link, installed(program));
             }
         }
-        // The tests of scripts try each as a function, too, and there are no functions.
+        // The scripting tests also run each script as a function, which Stave does not support.
         Path scripting = sources.resolve("tests/unit/scripting.tcl");
         Files.writeString(
                 scripting.resolveSibling("scripting-eval.tcl"),
                 Files.readString(scripting).replace("foreach is_eval {0 1}", "foreach is_eval {1}"));
-        // Those of channels in shards start a server for no reason, and at the end two that replicate each other.
+        // The sharded pub/sub tests start a server needlessly, and end with two that replicate.
         String sharded = Files.readString(sources.resolve("tests/unit/pubsubshard.tcl"));
         Files.writeString(
                 sources.resolve("tests/unit/pubsubshard-one.tcl"),
                 patient(sharded.substring(0, sharded.indexOf("start_server", 1)).replace(" external:skip", "")));
-        // Some go on at another connection before the server has heard them out, which only a single thread forgives.
+        // Some tests switch connections without waiting for replies, which works only on a single-threaded server.
         Path channels = sources.resolve("tests/unit/pubsub.tcl");
         Files.writeString(channels.resolveSibling("pubsub-patient.tcl"), patient(Files.readString(channels)));
         Path skipped = directory.resolve(SKIPPED);
@@ -81,7 +81,7 @@ class RedisSuiteTest {
             String lines = new String(list.readAllBytes(), StandardCharsets.UTF_8);
             Files.writeString(skipped, lines.replaceAll("(?m)^#.*\n", ""));
         }
-        // Some of them fail if the machine stands still for half a second, with Redis too.
+        // Some tests fail if the machine stalls for half a second, even against Redis.
         String failures = run(sources, skipped, directory.resolve("first"));
         if (!failures.isEmpty()) {
             System.out.println("Once more, for: " + failures);
@@ -89,7 +89,7 @@ class RedisSuiteTest {
         }
     }
 
-    /** Runs them against a new server, and returns what has failed; empty if nothing. */
+    /** Runs the suite against a new server and returns the failures, or an empty string. */
     private static String run(Path sources, Path skipped, Path data) throws IOException, InterruptedException {
         try (Server server = TestServer.in(data).maxConnections(1_000).start()) {
             List<String> command = new ArrayList<>(List.of("./runtest", "--host", "127.0.0.1", "--port"));
@@ -108,7 +108,7 @@ class RedisSuiteTest {
         }
     }
 
-    /** Has tests of channels wait for the replies when a client leaves its three, and leave all before it closes. */
+    /** Patches the pub/sub tests to await the replies to unsubscribing, and to unsubscribe before closing. */
     private static String patient(String tests) {
         return tests.replaceAll(
                         "(?m)^ *[ps]?unsubscribe (\\$rd1)(?=\n *assert_equal 0)", "$0; $1 read; $1 read; $1 read")

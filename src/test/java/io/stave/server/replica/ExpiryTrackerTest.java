@@ -26,7 +26,7 @@ class ExpiryTrackerTest {
 
     private static final long PLENTY = 1L << 30;
 
-    /** The time of the store, which the test moves. */
+    /** The store's clock, which the test advances. */
     private volatile long now = 1;
 
     private final List<NamespacedKey> expired = new ArrayList<>();
@@ -47,7 +47,7 @@ class ExpiryTrackerTest {
         return NamespacedKey.of(Namespace.DEFAULT, ("key" + number).getBytes(US_ASCII));
     }
 
-    /** Puts keys that expire one after the other, from 1,000 on. */
+    /** Puts keys that expire in sequence, starting at time 1,000. */
     private List<NamespacedKey> put(int count) {
         List<NamespacedKey> keys = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -57,7 +57,7 @@ class ExpiryTrackerTest {
         return keys;
     }
 
-    /** All that were told of up to a time. */
+    /** Returns all keys reported as expired up to the given time. */
     private List<NamespacedKey> expired(ExpiryTracker expiries, long time) {
         boolean more = true;
         while (more) {

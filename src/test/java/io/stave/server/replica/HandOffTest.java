@@ -62,7 +62,7 @@ class HandOffTest {
     private Replica replica;
     private int notes = ALL;
 
-    /** The last one at each time. */
+    /** The latest version at each point in time. */
     private final TreeMap<Long, Long> versions = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
 
     @BeforeEach
@@ -75,7 +75,7 @@ class HandOffTest {
         replica.close();
     }
 
-    /** Has the log bring something so many milliseconds after the start. */
+    /** Applies a transaction {@code time} milliseconds after the start. */
     private Attempt<Outcome> bring(long time, Transaction transaction) {
         byte[] entry = TransactionCodec.encode(transaction);
         TransactionCodec.stamp(entry, START + time, notes);
@@ -101,7 +101,7 @@ class HandOffTest {
         return put(value, Value.NEVER, Condition.NONE);
     }
 
-    /** A write of a node that has known all up to ten milliseconds before. */
+    /** A hand-off from a node that had seen all writes up to 10 ms earlier. */
     private HandOff handOff(long taken, Command write) {
         long known = versions.floorEntry(taken - 10).getValue();
         return new HandOff(write, START + taken, START + taken - 10, known);
@@ -191,7 +191,7 @@ class HandOffTest {
         assertEquals("log", value());
     }
 
-    /** A delete costs nothing more as long as no node takes hand-offs. */
+    /** A delete costs nothing extra while no node accepts hand-offs. */
     @Test
     void nothingIsRecordedUnlessTheLeaderRequestsIt() {
         notes = TransactionCodec.NOTES_CONDITIONS;
@@ -201,7 +201,7 @@ class HandOffTest {
         assertEquals(1, replica.stats().keys(), "how far the log is applied");
     }
 
-    /** What is noted about a key that has moved, about other keys, or of later requests is no part of a new shard. */
+    /** A child shard must not inherit records about moved keys, other keys or later requests. */
     @Test
     void childReplicasCreatedLateAreEqual() {
         int slot = Slots.of(KEY);
@@ -229,7 +229,7 @@ class HandOffTest {
         assertEquals(digests.get(0), digests.get(1));
     }
 
-    /** The time of the log stands still while a write waits, and the next entry has the same. */
+    /** Log time stands still while a write is pending, so the next entry has the same time. */
     @Test
     void handOffLosesToAnUnseenWriteWithTheLastKnownTime() {
         at(10, put("known"));
@@ -241,20 +241,20 @@ class HandOffTest {
         assertTrue(at(22, replica.handOff(put("later"), START + 21)).done(), "the node knew of all that was there");
     }
 
-    /** While nobody led, its node has counted on, and the log has not. */
+    /** Without a leader, the node's clock kept running while log time did not. */
     @Test
     void handOffWithUncertainTimeLosesToAllUnseenWrites() {
         at(10, put("known"));
         HandOff first = replica.handOff(put("first"), START + 30);
         HandOff unsure = new HandOff(put("unsure"), START + 40, first.since(), first.known(), false);
         assertTrue(at(50, unsure).done());
-        refused(Refusal.OLDER, at(51, first)); // another node brings it, which has a copy
+        refused(Refusal.OLDER, at(51, first)); // a peer delivers its copy
         at(52, put("next"));
         refused(Refusal.OLDER, at(60, new HandOff(put("late"), START + 55, first.since(), first.known(), false)));
         refused(Refusal.LATE, at(11 + HandOff.DELETE_RETENTION_MILLIS, unsure));
     }
 
-    /** Replicas of the first release apply the same entry, and have to come to the same end. */
+    /** Replicas on the first release apply the same entry and must reach the same result. */
     @Test
     void unversionedHandOffIsResolvedByTimestamps() {
         at(10, put("lock", Value.NEVER, Condition.ABSENT));
@@ -273,7 +273,7 @@ class HandOffTest {
         refused(Refusal.CONDITIONAL, at(40, late));
     }
 
-    /** Each upgrade is a restart, after which a node is unsure of all that it has kept. */
+    /** Every upgrade is a restart, after which the times of all stored hand-offs are uncertain. */
     @Test
     void unversionedHandOffKeepsItsTimestamp() {
         at(10, put("known"));
@@ -285,7 +285,7 @@ class HandOffTest {
         refused(Refusal.OLDER, at(41, older));
     }
 
-    /** Another shard has it, whose log may say that it is earlier. */
+    /** The key is in another shard, whose log time may be earlier. */
     @Test
     void handOffForAMovedKeyHasNoKnownState() {
         at(10, put("known"));
@@ -395,7 +395,7 @@ class HandOffTest {
         }
     }
 
-    /** A node without a majority cannot judge a condition: two clients would hold one lock. */
+    /** A node without a majority cannot evaluate a condition: two clients could hold the same lock. */
     @Test
     void onlyUnconditionalWritesCanBeHandedOff() {
         byte[] value = new byte[1];

@@ -60,7 +60,7 @@ class LogTimeTest {
         }
     }
 
-    /** Else it would take a key away that somebody has made to stay. */
+    /** Otherwise the correction would expire a key that a client has made persistent. */
     @Test
     void wallClockIsTrackedWhileTheExpiryIsUnchanged() {
         WallClockExpiry due = new WallClockExpiry(KEY, 9_000, 5_000);
@@ -72,7 +72,7 @@ class LogTimeTest {
         assertEquals(KEY.due(), forget.key());
     }
 
-    /** There may be millions, for which there would be no memory at a time. */
+    /** There may be millions, which would not fit in memory at once. */
     @Test
     void wallClockCorrectionsAreBatched() {
         List<Command> records = new ArrayList<>();

@@ -95,7 +95,7 @@ class ReleasedFormatsTest {
                     false,
                     new Idempotency(Namespace.DEFAULT, new byte[9], new byte[32])));
 
-    /** Of each name, what was written first, and what later releases have written instead. */
+    /** For each name, the original encoding followed by those of later releases. */
     private static final Map<String, List<byte[]>> RELEASED = released();
 
     @TempDir
@@ -124,9 +124,9 @@ class ReleasedFormatsTest {
     }
 
     /**
-     * Checks that this release writes what the last one has, and understands all that were.
+     * Checks that this release writes the latest recorded encoding and reads all of them.
      *
-     * @param again reads bytes, and writes what it has read
+     * @param again decodes the bytes and encodes them again
      */
     private static void check(String name, byte[] today, UnaryOperator<byte[]> again) {
         List<byte[]> known = RELEASED.getOrDefault(name, List.of(new byte[0]));
@@ -174,7 +174,7 @@ class ReleasedFormatsTest {
         return entry(stamped.transaction());
     }
 
-    /** Whoever makes a failing test pass by changing such a line has broken the upgrade, and hidden it. */
+    /** Changing such a line to make a test pass would break upgrades and hide the breakage. */
     @Test
     void firstReleaseFixturesNeverChange() throws Exception {
         try (InputStream file = ReleasedFormatsTest.class.getResourceAsStream("forms.txt")) {
@@ -284,7 +284,7 @@ class ReleasedFormatsTest {
                 ReleasedFormatsTest::answerAgain);
     }
 
-    /** What entries make of the store of a replica, its own records included. */
+    /** Checks the store contents that entries produce, including the replica's internal records. */
     @Test
     void replicaRecords() {
         Idempotency once = new Idempotency(Namespace.of("n"), bytes("id"), new byte[32]);

@@ -52,7 +52,7 @@ class ReplicaChangesTest {
 
     private final List<byte[]> log = new ArrayList<>();
 
-    /** For each version of the log the keys that are there, and the last change of each. */
+    /** For each log version, the live keys and the last change of each. */
     private final List<Map<NamespacedKey, KeyChange>> states = new ArrayList<>();
 
     private long time = 1_000_000_000_000L;
@@ -86,7 +86,7 @@ class ReplicaChangesTest {
         };
     }
 
-    /** Applies entries in batches of any size. */
+    /** Applies entries in batches of random size. */
     private void catchUp(Replica replica, long until, Random random) {
         for (long index = replica.applied() + 1; index <= until; index++) {
             Attempt<Outcome> unused = replica.apply(index, ByteBuffer.wrap(log.get((int) index - 1)));
@@ -113,7 +113,7 @@ class ReplicaChangesTest {
                 .join();
     }
 
-    /** As after a start, when a replica applies its log and readers come back. */
+    /** This happens after a restart, when readers reconnect while the replica replays its log. */
     @Test
     void batchInFlightWhenTheFirstReaderArrivesIsDelivered() {
         AtomicReference<Runnable> meanwhile = new AtomicReference<>(() -> {});
@@ -138,7 +138,7 @@ class ReplicaChangesTest {
         }
     }
 
-    /** The second delete finds nothing, and is noted for hand-offs, where the first one was. */
+    /** The second delete finds no key, and its hand-off record replaces that of the first. */
     @Test
     void repeatedDeleteIsDeliveredAcrossTheDiskToMemorySwitch() {
         Random random = new Random(1);
@@ -161,7 +161,7 @@ class ReplicaChangesTest {
         }
     }
 
-    /** The data is copied some time after the division, with what the shard that stays has written since. */
+    /** The data is copied some time after the split, so it includes the parent's later writes. */
     @Test
     void childDeliversItsChangesDespiteLaterParentVersions() {
         Random random = new Random(1);
@@ -198,7 +198,7 @@ class ReplicaChangesTest {
         return found.changes().stream().map(KeyChange::key).toList();
     }
 
-    /** Else the reader would keep the value that the key had before. */
+    /** Otherwise the reader would keep the key's previous value. */
     @Test
     void valueExpiringBetweenPagesIsDeliveredAsDeleted() {
         Random random = new Random(1);
@@ -239,7 +239,7 @@ class ReplicaChangesTest {
         }
     }
 
-    /** What a reader has made of the changes. */
+    /** A reader's copy, built from the changes. */
     private final class Reader {
         private final Map<NamespacedKey, KeyChange> copy = new HashMap<>();
         private long reached = -1;
@@ -275,7 +275,7 @@ class ReplicaChangesTest {
             }
         }
 
-        /** What he takes to be there, by the time of the log. */
+        /** The keys that the reader considers live at the current log time. */
         private Map<NamespacedKey, KeyChange> state() {
             Map<NamespacedKey, KeyChange> state = new HashMap<>();
             long now = ByteBuffer.wrap(log.get((int) reached - 1)).getLong(1);

@@ -155,14 +155,14 @@ class ReplicaTest {
         return new Transaction(commands, requirements, random.nextBoolean(), idempotency);
     }
 
-    /** One replica takes each entry by itself, the other as many as it likes, and is opened again now and then. */
+    /** One replica applies entries singly. The other uses random batches and is reopened occasionally. */
     @Test
     void replicasConvergeRegardlessOfBatchBoundaries() {
         Random random = new Random(7);
         Replica one = open("one");
         Replica other = open("other");
         for (long index = 1; index <= 3_000; index++) {
-            // The clock of a new leader may be behind.
+            // A new leader's clock may be behind.
             byte[] entry = entry(index + random.nextInt(20) - 10, random(random));
             if (random.nextBoolean()) {
                 TransactionCodec.stamp(entry, index, TransactionCodec.COUNTS_VALUES_ONCE);
@@ -217,7 +217,7 @@ class ReplicaTest {
                 .version();
     }
 
-    /** Where the log goes on without nodes that may have had more of it. */
+    /** Used when the log is recovered without nodes that may have had later entries. */
     @Test
     void raisedVersionsExceedAllEarlierOnes() {
         long most = 1L << 40;
@@ -383,7 +383,7 @@ class ReplicaTest {
         }
     }
 
-    /** The others can read it, and would go on with another value than this one. */
+    /** Other replicas can read it, so continuing would make them diverge. */
     @Test
     void replicaStopsAtAnUnreadableValue() {
         try (Replica replica = open("one")) {
@@ -397,7 +397,7 @@ class ReplicaTest {
         }
     }
 
-    /** Replicas commit at other entries, and until then the clock of their store stands still. */
+    /** Replicas commit at different entries, and a store's clock advances only on commit. */
     @Test
     void expiredLockIsFreeRegardlessOfBatchBoundaries() {
         for (boolean together : new boolean[] {false, true}) {
@@ -413,7 +413,7 @@ class ReplicaTest {
         }
     }
 
-    /** Else a key would have a value that nobody can read, or lose the one that it has. */
+    /** Otherwise a key could end up with an unreadable value, or lose its current one. */
     @Test
     void chunksAreKeptWhileAKeyMayReferenceThem() {
         Put naming = new Put(KEY, new byte[0], new Chunks(5, 4), null, Value.NEVER, Condition.NONE, false);
@@ -435,7 +435,7 @@ class ReplicaTest {
         return apply(replica, index, 1, command).get().result().status();
     }
 
-    /** If the store could not take it, no replica would ever come past it. */
+    /** If the store could not apply it, every replica would be stuck at that entry. */
     @Test
     void transactionLargerThanABatchIsRejected() {
         try (Replica replica = open("one")) {
@@ -471,7 +471,7 @@ class ReplicaTest {
         assertTrue(entries.stream().allMatch(length -> length <= 4 << 20), entries.toString());
     }
 
-    /** If workers waited for each other, all of them could. */
+    /** If workers waited for each other, the pool could deadlock. */
     @Test
     void workerReadsAChunkWithoutAnotherWorker() {
         Executor busy = task -> {
@@ -510,7 +510,7 @@ class ReplicaTest {
         assertEquals(Reason.MOVED, assertThrows(ServiceException.class, read).reason());
     }
 
-    /** Or a write would be lost that was acknowledged here, and a read would show what was there before. */
+    /** Otherwise a write acknowledged here would be lost, and a read would return stale data. */
     @Test
     void splitHandsAllMovedKeysToTheChild() {
         NamespacedKey stays = IntStream.range(1, 100)

@@ -41,7 +41,7 @@ class ShardMergerTest {
     @TempDir
     private Path directory;
 
-    /** A replica whose log has these commands, each an hour after the one before. */
+    /** Creates a replica that has applied these commands, one hour apart. */
     private Path replica(long start, Command... commands) {
         Path data = directory.resolve("replica");
         try (Replica replica = new Replica(data, unused -> new CompletableFuture<>(), Runnable::run)) {
@@ -89,7 +89,7 @@ class ShardMergerTest {
         assertNull(get(all, removed));
     }
 
-    /** The clocks of the nodes were ahead. */
+    /** The nodes' clocks were fast. */
     @Test
     void expiredKeysDoNotReappear() {
         long now = System.currentTimeMillis();
@@ -98,7 +98,7 @@ class ShardMergerTest {
         assertNotNull(get(all, OTHER));
     }
 
-    /** Somebody may hold a lock by a version that only one of them has given. */
+    /** A client may hold a lock with a version that only one of the shards has reached. */
     @Test
     void newVersionsExceedThoseOfAllShards() {
         Path all = united(replica(HOUR, put(Value.NEVER), put(Value.NEVER), put(Value.NEVER)));
@@ -112,14 +112,14 @@ class ShardMergerTest {
         }
     }
 
-    /** Another shard has them, where they may be deleted by now. */
+    /** They belong to another shard, which may have deleted them since. */
     @Test
     void keysMovedByASplitAreNotTakenFromTheParent() {
         Slots given = new Slots(0, Slots.of(KEY) + 1);
         assertNull(get(united(replica(HOUR, put(Value.NEVER), new Divide(2, given, List.of("a")))), KEY));
     }
 
-    /** The time of the log was behind. */
+    /** Log time was behind the wall clock. */
     @Test
     void keysKeepTheirRemainingTtl() {
         long now = System.currentTimeMillis();
@@ -129,7 +129,7 @@ class ShardMergerTest {
         assertEquals(now + 11 * HOUR, value.expiry());
     }
 
-    /** By the time of day they had expired long ago, and the store would have dropped them as it opened. */
+    /** By the wall clock they expired long ago, so the store would have dropped them on open. */
     @Test
     void keysSurviveIfTheLogTimeWasFarBehind() {
         long now = System.currentTimeMillis();

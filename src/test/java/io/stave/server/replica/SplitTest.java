@@ -48,14 +48,14 @@ class SplitTest {
         return new Replica(directory.resolve(name), unused -> new CompletableFuture<>(), Runnable::run);
     }
 
-    /** Makes a replica of the new shard from what the parent has now. */
+    /** Creates a child replica from the parent's current data. */
     private Replica child(Replica parent, String name) {
         var unused = parent.checkpoint(directory.resolve(name));
         ReplicaState.inherit(directory.resolve(name), parent.offspring().get(0));
         return open(name);
     }
 
-    /** Applies a command with its times as a leader gives them to the log. */
+    /** Applies a command, with its times converted to log time as a leader would. */
     private static Result apply(Replica replica, Command command) {
         byte[] entry = TransactionCodec.encode(
                 Transaction.of(command).at(replica.state().times(NOW)));
@@ -72,7 +72,7 @@ class SplitTest {
         replica.commit();
     }
 
-    /** Writes the key as a leader does after so many recoveries, and returns its version. */
+    /** Writes the key as a leader would after {@code epoch} recoveries, and returns its version. */
     private static long write(Replica replica, long epoch) {
         if (replica.state().epoch() < epoch) {
             apply(replica, new RaiseVersions(epoch));
@@ -135,7 +135,7 @@ class SplitTest {
         }
     }
 
-    /** Members of that release make their replicas from the same entry, and all have to be equal. */
+    /** Members on that release create their replicas from the same entry, and all replicas must be equal. */
     @Test
     void firstReleaseSplitInheritsNothing() {
         try (Replica parent = open("parent")) {

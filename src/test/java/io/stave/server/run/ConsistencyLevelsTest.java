@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that both protocols pass the client's consistency level to the service. */
 class ConsistencyLevelsTest {
 
-    /** What the service was asked for, as {@code get ONE}. */
+    /** The calls that the service received, such as {@code get ONE}. */
     private static final BlockingQueue<String> ASKED = new LinkedBlockingQueue<>();
 
     private static final String LEVEL = "X-Consistency-Level";

@@ -46,7 +46,7 @@ class ExposureCheckTest {
         assertThrows(AccessException.class, server::anonymous);
     }
 
-    /** With --insecure there need not be a token at the start; the first one closes the server for good. */
+    /** With --insecure, no token is needed at startup. The first token turns on authentication permanently. */
     @Test
     void serverStaysClosedOnceItHasHadAToken() throws IOException {
         AccessControl server = new AccessControl(directory);

@@ -85,17 +85,16 @@ public final class FrontEnds implements AutoCloseable {
         return httpPort;
     }
 
-    /** What connections may hold. */
+    /** The memory budget of the connections. */
     public MemoryBudget memory() {
         return memory;
     }
 
-    /** How many there are over HTTP. */
+    /** The number of HTTP connections. */
     public int connections() {
         return connections.get();
     }
 
-    /** Sends a request over HTTP. */
     public HttpResponse<String> http(String method, String path, String body, String... headers) {
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + httpPort + path))
                 .method(method, BodyPublishers.ofString(body));
@@ -105,7 +104,7 @@ public final class FrontEnds implements AutoCloseable {
         return client.sendAsync(request.build(), BodyHandlers.ofString()).join();
     }
 
-    /** Sends commands over one connection of the Redis protocol; returns the first line of each reply. */
+    /** Sends commands over one Redis connection and returns the first line of each reply. */
     public List<String> redis(String... commands) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), redisPort)) {
             String lines = String.join("\r\n", commands) + "\r\nQUIT\r\n";
@@ -114,7 +113,7 @@ public final class FrontEnds implements AutoCloseable {
                             new InputStreamReader(socket.getInputStream(), StandardCharsets.US_ASCII))
                     .lines()
                     .toList();
-            return replies.subList(0, replies.size() - 1); // but for that to QUIT
+            return replies.subList(0, replies.size() - 1); // drop the reply to QUIT
         }
     }
 

@@ -43,7 +43,7 @@ class MonitoringTest {
     private static final Path MONITORING =
             Path.of("src/main/package/monitoring").toAbsolutePath();
 
-    /** Longer than any alarm waits. Prometheus is told that this is how long ago 1970 was. */
+    /** Longer than any alert's {@code for} duration. Prometheus evaluates the rules this long after the epoch. */
     private static final int HOURS = 3;
 
     private static final int MINUTES_BETWEEN = 5;
@@ -51,13 +51,13 @@ class MonitoringTest {
 
     private static final Pattern METRIC_LINE = Pattern.compile("(?m)^(stave_\\w+)(\\{(.*)})? (\\S+)$");
 
-    /** There are thousands of figures of requests, and those of one command do. */
+    /** There are thousands of request metrics; those of one command are enough. */
     private static final Pattern OTHER_COMMAND = Pattern.compile("command=\"(?!get\")");
 
     private static final Pattern NAME = Pattern.compile("\\bstave_\\w+");
     private static final Pattern ALERT = Pattern.compile("(?m)^ +- alert: (\\w+)");
 
-    /** What is different when there is trouble, as Prometheus's own tests write it: {@code first+growth}. */
+    /** For each alert, the series that trigger it, in promtool's {@code first+growth} notation. */
     private static final Map<String, Map<String, String>> FAULTS = Map.ofEntries(
             Map.entry("StaveDown", Map.of("up", "0")),
             Map.entry("StaveNotReady", Map.of("stave_ready", "0")),
@@ -85,7 +85,7 @@ class MonitoringTest {
     @TempDir
     private static Path directory;
 
-    /** The figures, as the server gives them: a name with labels, and a value. */
+    /** The server's metrics: each name with its labels, and its value. */
     private static final Map<String, String> METRICS = new TreeMap<>();
 
     private static String alarms;
@@ -171,7 +171,7 @@ class MonitoringTest {
         for (String never : List.of("NaN", "Inf")) {
             tests.append(test("StaveBackupLate", Map.of("stave_backup_age_seconds", never), List.of()));
         }
-        // Beside the alarms of a healthy server: each panel of the dashboard shows something.
+        // A healthy server fires no alert, and every dashboard panel has data.
         tests.append(test("none", Map.of(), queries));
         promtool(
                 "test",
@@ -192,7 +192,7 @@ class MonitoringTest {
         Files.delete(token);
     }
 
-    /** One test of promtool: which alarm there is after some hours, and whether queries find something. */
+    /** One promtool test: which alert fires after a few hours, and whether the queries return data. */
     private static String test(String alarm, Map<String, String> trouble, List<String> found) {
         StringBuilder text = new StringBuilder("  - interval: " + MINUTES_BETWEEN + "m\n    input_series:\n");
         Map<String, String> series = new TreeMap<>(METRICS);

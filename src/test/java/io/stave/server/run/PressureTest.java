@@ -68,7 +68,7 @@ class PressureTest {
             assertEquals(507, answer.statusCode(), answer.body());
             assertTrue(answer.body().startsWith("{\"error\":\"DISK_FULL\""), answer.body());
             assertEquals(404, server.http("GET", "/kv/" + count, "").statusCode());
-            String reply = "+OK"; // there may be a little room again
+            String reply = "+OK"; // some space may have been freed
             for (int i = 0; reply.equals("+OK"); i++) {
                 reply = server.redis("SET redis" + i + " " + value).get(0);
             }
@@ -84,7 +84,7 @@ class PressureTest {
         }
     }
 
-    /** A store that writes nothing until it may. */
+    /** A store whose writes block until the latch is released. */
     private Stave blocked(CountDownLatch go) {
         Stave store = Stave.open(directory.resolve("store"), Options.defaults().durability(Durability.OS));
         return (Stave) Proxy.newProxyInstance(
@@ -100,7 +100,7 @@ class PressureTest {
                 });
     }
 
-    /** Else they would take the memory of everybody. */
+    /** Otherwise they would exhaust the memory that all clients share. */
     @Test
     void pendingWritesAreBounded() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
@@ -140,7 +140,7 @@ class PressureTest {
         }
     }
 
-    /** Else one client could send them and leave, again and again, until there is no memory. */
+    /** Otherwise a client could exhaust memory by repeatedly sending writes and disconnecting. */
     @Test
     void pendingWritesCountAfterTheirClientDisconnects() throws Exception {
         int length = 100_000;
@@ -170,7 +170,7 @@ class PressureTest {
         }
     }
 
-    /** The first one waits for a client who leaves no window for its answer, and the others for it. */
+    /** The first message waits for a client with a zero flow-control window, and the rest queue behind it. */
     @Test
     void messagesQueuedBehindAnUnreadResponseAreCounted() throws Exception {
         String preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\6\4\0\0\0\0\0\0\4\0\0\0\0";

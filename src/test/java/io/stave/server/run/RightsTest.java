@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that each request requires the correct right, and that no token allows more than it grants. */
 class RightsTest {
 
-    /** All that change keys, with as few words as they take. */
+    /** All commands that modify keys, with their minimal arguments. */
     private static final List<String> CHANGES = List.of(
             "SET a 2",
             "SETNX b 2",
@@ -55,7 +55,7 @@ class RightsTest {
             "FLUSHDB",
             "FLUSHALL");
 
-    /** All that tell something about keys. */
+    /** All commands that reveal information about keys. */
     private static final List<String> READS = List.of(
             "GET a",
             "MGET a",
@@ -132,7 +132,7 @@ class RightsTest {
         assertEquals(200, http(reader, "GET", "/kv/a", ""));
     }
 
-    /** Requests that were slow are told with the address of who has sent them. */
+    /** The list of slow requests includes the client's address. */
     @Test
     void readTokenCannotSeeOtherClients() {
         HttpResponse<String> figures = server.http("GET", "/api/v1/live", "", "Authorization", "Bearer " + reader);
@@ -172,7 +172,7 @@ class RightsTest {
         assertEquals(200, http(shop, "GET", "/api/v1/keys?namespace=shop", ""));
     }
 
-    /** Programs share connections, and reset them in between. */
+    /** Applications pool connections and reset them between uses. */
     @Test
     void resetClearsAuthentication() throws IOException {
         assertTrue(redis(writer, "RESET", "GET a").startsWith("-NOAUTH "));

@@ -36,14 +36,14 @@ class ServerSettingsTest {
     @TempDir
     private Path directory;
 
-    /** What comes back for a request that both protocols would answer. */
+    /** The result of a request that both protocols would answer. */
     private static int answered(int port) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.setSoTimeout(60_000);
             socket.getOutputStream().write("PING\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             return socket.getInputStream().read();
         } catch (SocketException e) {
-            return -1; // it was closed before it had sent everything
+            return -1; // closed before the whole request was sent
         }
     }
 
@@ -55,7 +55,7 @@ class ServerSettingsTest {
         }
     }
 
-    /** A process that is killed loses nothing either, so that only the force itself tells. */
+    /** Killing the process would lose nothing either, so only observing the fsync proves durability. */
     @Test
     void acknowledgedWritesAreSyncedAndCheckpointIsRestricted() throws Exception {
         try (Server server =
@@ -77,7 +77,7 @@ class ServerSettingsTest {
         }
     }
 
-    /** What a node gets from the cluster takes the place of what it had. */
+    /** The cluster's data would replace the server's. */
     @Test
     void serverWithDataCannotJoinACluster() throws IOException {
         Files.createDirectory(directory.resolve("store"));
@@ -86,7 +86,7 @@ class ServerSettingsTest {
         assertTrue(refusal.getMessage().contains("empty --data"), refusal.getMessage());
     }
 
-    /** An upgrade would else wait for ever, and nobody could free space with other packages. */
+    /** Otherwise an upgrade would hang, and block the package operations that could free space. */
     @Test
     void lowDiskSpaceDoesNotPreventStartup() {
         for (DiskRoom.Level level : DiskRoom.Level.values()) {

@@ -31,7 +31,7 @@ public final class TestServer {
         return new TestServer(data);
     }
 
-    /** At an address, or at several with commas between them. */
+    /** Sets the listen address, or several separated by commas. */
     public TestServer host(String address, boolean strangersMayListen) {
         hosts = List.of(address.split(","));
         insecure = strangersMayListen;
@@ -43,14 +43,14 @@ public final class TestServer {
         return this;
     }
 
-    /** With TLS, unless both are null. */
+    /** Enables TLS, unless both are null. */
     public TestServer tls(@Nullable Path chain, @Nullable Path key) {
         certificate = chain;
         privateKey = key;
         return this;
     }
 
-    /** Open to these networks alone, unless there are none. */
+    /** Allows only these networks, or all if none is given. */
     public TestServer allow(String... networks) {
         allowed = List.of(networks);
         return this;
@@ -71,7 +71,7 @@ public final class TestServer {
         return this;
     }
 
-    /** Has it join a cluster with the word that a member gave, unless that is null. */
+    /** Joins a cluster with a member's invitation, unless that is null. */
     public TestServer join(@Nullable String word) {
         join = word;
         return this;

@@ -88,7 +88,7 @@ class TlsTest {
         }
     }
 
-    /** Else nobody could connect between the two; and the key, which comes last, may be the older file. */
+    /** Otherwise no client could connect in between. The key arrives last but may be the older file. */
     @Test
     void newCertificateIsUsedOnlyOnceItsKeyIsPresent() throws IOException {
         use("first", 2_000);
@@ -144,7 +144,7 @@ class TlsTest {
         return context;
     }
 
-    /** The certificate of the server, after a request that it has answered. */
+    /** Sends a request and returns the certificate that the server presented. */
     private static Certificate served(SSLContext trust, int port) throws IOException {
         try (SSLSocket socket = (SSLSocket) trust.getSocketFactory().createSocket("127.0.0.1", port)) {
             socket.getOutputStream()

@@ -23,7 +23,7 @@ class HashProperties {
         return text.getBytes(UTF_8);
     }
 
-    /** Names that begin alike, are empty, or need two bytes for their length. */
+    /** Generates names that share a prefix, are empty, or need a two-byte length. */
     private static String name(Random random) {
         int number = random.nextInt(12);
         return number == 0 ? "" : number == 1 ? "x".repeat(300) : "name" + "é".repeat(number / 4) + number % 4;

@@ -37,11 +37,11 @@ public abstract class ProcedureContract {
 
     private static final AtomicInteger NUMBER = new AtomicInteger();
 
-    /** What every server or node is to serve. */
+    /** The procedure that every server or node under test must register. */
     public static final Procedure PROCEDURE = (request, data) ->
             FUNCTIONS.get(new String(request, UTF_8)).apply(data).getBytes(UTF_8);
 
-    /** The server or node that takes the next request. */
+    /** The server or node for the next request. */
     protected abstract KeyValueService service();
 
     private String slot = "";
@@ -56,7 +56,7 @@ public abstract class ProcedureContract {
         return NamespacedKey.of(Namespace.DEFAULT, (slot + name).getBytes(UTF_8));
     }
 
-    /** A call of a function. */
+    /** Creates a call that runs the function. */
     public static Call call(List<NamespacedKey> keys, Function<Data, String> function) {
         String name = "function" + NUMBER.incrementAndGet();
         FUNCTIONS.put(name, function);
@@ -137,7 +137,7 @@ public abstract class ProcedureContract {
         assertNull(text(one));
     }
 
-    /** Reads, and then writes what follows from it: somebody else in between would be lost. */
+    /** A read-modify-write, which would lose any interleaved write. */
     private static String increment(Data data, NamespacedKey key) {
         String before = read(data, key);
         write(data, key, Long.toString(before.equals("none") ? 1 : Long.parseLong(before) + 1));
@@ -189,7 +189,7 @@ public abstract class ProcedureContract {
         }
         all.forEach(CompletableFuture::join);
         assertEquals("550", text(busy));
-        // The very first ones may meet writes that were under way before.
+        // The first few may conflict with writes that were already in flight.
         assertTrue(runs.get() <= 150, runs + " runs");
     }
 
@@ -216,7 +216,7 @@ public abstract class ProcedureContract {
         List<Call> calls = new ArrayList<>();
         for (int i = 0; i < 60; i++) {
             String letter = Character.toString('A' + i);
-            // Each third one uses another key, too.
+            // Every third call also uses a second key.
             calls.add(call(i % 3 == 0 ? List.of(list, key("own" + i)) : List.of(list), data -> {
                 String before = read(data, list);
                 write(data, list, before.equals("none") ? letter : before + letter);

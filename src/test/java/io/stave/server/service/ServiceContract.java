@@ -53,7 +53,7 @@ public abstract class ServiceContract {
     private NamespacedKey key;
     private NamespacedKey other;
 
-    /** The server or node that takes the next request. */
+    /** The server or node for the next request. */
     protected abstract KeyValueService service();
 
     @BeforeEach
@@ -277,7 +277,7 @@ public abstract class ServiceContract {
         assertEquals(2, Hash.of(value(key)).size());
     }
 
-    /** The server never reads a hash to write it again: nobody has to begin anew because of the others. */
+    /** Hash updates are not an optimistic read-modify-write, so concurrent ones never need a retry. */
     @Test
     void concurrentHashUpdatesAreNotLost() {
         List<CompletableFuture<Outcome>> changes = new ArrayList<>();

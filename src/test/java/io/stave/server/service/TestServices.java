@@ -12,7 +12,7 @@ public final class TestServices {
 
     private TestServices() {}
 
-    /** Opens it; the checkpoint of a store that is not in a directory cannot be taken. */
+    /** Opens the service. A store without a directory cannot be checkpointed. */
     public static StandaloneService store(Supplier<Stave> opener) {
         return new StandaloneService(
                 opener, Path.of("unused"), Options.defaults().clock(), Map.of());

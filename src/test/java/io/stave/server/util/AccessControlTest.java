@@ -75,7 +75,7 @@ class AccessControlTest {
         server.of(first).check(Right.READ, null);
     }
 
-    /** Another process would write back what it has read before. */
+    /** Otherwise another process could write back a stale copy. */
     @Test
     void tokensAreChangedByOneProcessAtATime() throws IOException {
         AccessControl.change(directory.resolve("tokens"), lines -> {
@@ -86,7 +86,7 @@ class AccessControlTest {
         });
     }
 
-    /** After a power cut, an empty file would let everybody in, and an old one those who were shut out. */
+    /** After a power loss, an empty file would disable authentication, and an old one would restore revoked tokens. */
     @Test
     void tokenFileIsSyncedAndOwnerOnly() throws IOException {
         PowerCut disk = new PowerCut();
@@ -120,7 +120,7 @@ class AccessControlTest {
         assertThrows(IOException.class, () -> new AccessControl(directory));
     }
 
-    /** Editors leave an empty file when the disk is full, and everybody would be let in. */
+    /** An editor may leave an empty file when the disk is full, which must not disable authentication. */
     @Test
     void onlyDeletingTheLastTokenOpensTheServer() throws IOException {
         AccessControl server = new AccessControl(directory);
@@ -194,7 +194,7 @@ class AccessControlTest {
         }
     }
 
-    /** A line is a token or refused, whatever is in it. */
+    /** Every line is either parsed as a token or rejected. */
     @Property(tries = 500, seed = "41")
     void arbitraryLinesAreParsedOrRejected(@ForAll List<@CharRange(from = ' ', to = '~') String> words)
             throws IOException {

@@ -82,7 +82,7 @@ class TokenReplicatorTest {
         }
     }
 
-    /** Its node has given it to the others, and has not heard yet that they have it. */
+    /** Its node has replicated it but has not yet seen the confirmation. */
     @ParameterizedTest
     @ValueSource(strings = {"first", "second"})
     void tokenRevokedRightAfterCreationStaysRevoked(String where) throws IOException {
@@ -104,7 +104,7 @@ class TokenReplicatorTest {
         }
     }
 
-    /** As one that has forgotten something, and gets all data again. */
+    /** Simulates a node that has lost data and is catching up from scratch. */
     @Test
     void laggingNodeKeepsItsNewerTokens() throws IOException {
         Path data = node("first");
@@ -138,7 +138,7 @@ class TokenReplicatorTest {
         assertEquals(old.subList(1, old.size()), lines.subList(0, lines.size() - 1));
     }
 
-    /** Does something whenever a method of a service is called, whose answer it may give. */
+    /** Wraps a service to run a hook when the named method is called. The hook may supply the result. */
     private static KeyValueService beside(KeyValueService service, String called, Supplier<@Nullable Object> step) {
         return (KeyValueService) Proxy.newProxyInstance(
                 KeyValueService.class.getClassLoader(),
@@ -169,7 +169,7 @@ class TokenReplicatorTest {
         }
     }
 
-    /** It is exchanged next. */
+    /** The next sync replicates it. */
     @Test
     void tokenCreatedDuringASyncIsKept() throws Exception {
         Path first = node("first");
@@ -181,7 +181,7 @@ class TokenReplicatorTest {
             exchange(new TokenReplicator(common, new AccessControl(first), first));
             AccessControl access = new AccessControl(second);
             Thread exchange = new Thread(new TokenReplicator(common, access, second)::exchange);
-            synchronized (AccessControl.class) { // as whoever changes the file does
+            synchronized (AccessControl.class) { // the lock that every writer of the file takes
                 exchange.start();
                 while (exchange.getState() != Thread.State.BLOCKED) {
                     Thread.onSpinWait();
@@ -239,7 +239,7 @@ class TokenReplicatorTest {
         assertTrue(TokenReplicator.areUnknown(data, false));
     }
 
-    /** Each writes its changes, and takes those of the other. */
+    /** Makes each node publish its changes and apply the other's. */
     private static void exchange(TokenReplicator... nodes) {
         for (int i = 0; i < 2; i++) {
             for (TokenReplicator node : nodes) {

@@ -103,7 +103,7 @@ record ShardCondition(Kind kind, int shard, @Nullable PeerId replica) {
         });
         for (Part part : map.shards()) {
             groups.all(part.number()).stream()
-                    // A node that is down gets no replicas anyway, and is welcome when it is back.
+                    // A node that is down gets no replicas anyway, and need not be avoided once it returns.
                     .filter(member -> groups.responds(member.getEndpoint()))
                     .filter(member -> isStuck(lasting, groups, part.number(), member))
                     .forEach(member -> lasting.put(avoided(member.getEndpoint()), 1));

@@ -35,7 +35,7 @@ final class Retry {
         CompletableFuture<Attempt<T>> tried;
         try {
             tried = attempt.get();
-        } catch (RuntimeException | OutOfMemoryError e) { // or the caller would wait forever
+        } catch (RuntimeException | OutOfMemoryError e) { // otherwise the caller would wait forever
             tried = CompletableFuture.failedFuture(e);
         }
         var unused = tried.whenComplete((result, failure) -> {

@@ -221,7 +221,7 @@ public final class PeerServer implements RpcServer {
             });
         }
 
-        /** Keeps the peer's calls from timing out, see {@link ProgressNotice}. */
+        /** Keeps the peer's calls from timing out; see {@link ProgressNotice}. */
         private void notice(long bytes, long nanos) {
             Channel open = channel;
             if (open != null && isRouted && !names.isEmpty()) {

@@ -86,7 +86,7 @@ public final class HttpException extends RuntimeException {
         return new HttpException(503, "BUSY", message).with("Retry-After", RETRY_AFTER_SECONDS);
     }
 
-    /** This server cannot serve the request now; a retry, or another node, may. */
+    /** This server cannot serve the request now; a retry or another node may succeed. */
     public static HttpException unavailable(String message) {
         return new HttpException(503, "UNAVAILABLE", message).with("Retry-After", RETRY_AFTER_SECONDS);
     }

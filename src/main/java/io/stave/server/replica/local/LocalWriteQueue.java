@@ -21,9 +21,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write queue of a single server. Requests that arrive while a batch is being synced form the next batch, so one
- * fsync serves them all. Only one thread writes at a time, chosen by the {@link WriteScheduler}, so read-modify-write
- * commands need no lock.
+ * The write queue of a standalone server, with group commit: requests that arrive while a batch is being synced form
+ * the next batch and share one fsync. Only one thread, chosen by the {@link WriteScheduler}, writes at a time, so
+ * read-modify-write commands need no lock.
  */
 final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
 

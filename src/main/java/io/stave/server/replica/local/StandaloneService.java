@@ -52,8 +52,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service of a server on its own: one {@link LocalReplica} whose store is the log. Reads take place on the calling
- * thread; writes on one thread at a time ({@link LocalWriteQueue}); long values, lists and counts on a few others.
+ * The service of a standalone server: a single {@link LocalReplica} whose store is the log. Reads run on the calling
+ * thread, writes on one thread at a time ({@link LocalWriteQueue}), and chunked values, listings and counts on a small
+ * worker pool.
  */
 public final class StandaloneService implements KeyValueService {
 

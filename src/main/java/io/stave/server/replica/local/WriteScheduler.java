@@ -33,10 +33,10 @@ final class WriteScheduler {
         void recover();
     }
 
-    /** A batch that takes longer is slow. */
+    /** A batch that takes longer counts as slow. */
     private static final long QUICK_NANOS = 1_000_000;
 
-    /** After a slow batch, event loops are spared for this multiple of its duration. */
+    /** After a slow batch, event loops do not write for this multiple of its duration. */
     private static final int SPARED_TIMES = 10;
 
     private final Queue queue;
@@ -48,7 +48,7 @@ final class WriteScheduler {
 
     private boolean isLent;
 
-    /** How long event loops have been writing without a break. */
+    /** How long event loops have been writing consecutive batches. */
     private long lentNanos;
 
     private long sparedUntil = System.nanoTime();
@@ -123,7 +123,7 @@ final class WriteScheduler {
         }
     }
 
-    /** The writer thread's batches count too, so that no loop has to find out whether the store still stalls. */
+    /** The writer thread's batches count too, so that no event loop has to probe whether the store still stalls. */
     private void took(long nanos) {
         if (nanos > QUICK_NANOS) {
             synchronized (queue) {
@@ -167,7 +167,7 @@ final class WriteScheduler {
         }
     }
 
-    /** Has the writer thread call {@link Queue#recover}. */
+    /** Makes the writer thread call {@link Queue#recover}. */
     void requestRecovery() {
         synchronized (queue) {
             needsRecovery = true;

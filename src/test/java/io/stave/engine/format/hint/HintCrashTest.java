@@ -38,7 +38,7 @@ class HintCrashTest {
             for (int seed = 0; seed < 40; seed++) {
                 SimulatedDirectory survivor = directory.afterCrash(CrashState.random(seed));
                 assertWholeOrBad(survivor, "crash after " + after + ", seed " + seed);
-                // What is left does not hinder writing it again.
+                // Leftovers must not prevent rewriting the hint.
                 HintEntry.write(survivor, ENTRIES.subList(0, 10));
                 assertEquals(ENTRIES.subList(0, 10), HintEntry.read(survivor));
                 assertEquals(List.of(HintFile.name(HintEntry.SEGMENT)), survivor.list());
@@ -127,7 +127,7 @@ class HintCrashTest {
         assertTrue(e.getMessage().contains(ENTRIES.size() + ""), e.getMessage());
     }
 
-    /** How long index and filter are together. */
+    /** Returns the combined length of index and filter. */
     private static int behindBlocks(byte[] hint) {
         int filter = KeyFilter.forKeys(ENTRIES.size()).length() + 4;
         int tail = hint.length - filter - HintIndex.TAIL_LENGTH;

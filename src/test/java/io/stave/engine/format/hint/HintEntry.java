@@ -27,7 +27,7 @@ record HintEntry(int kind, int flags, long sequence, int offset, int recordLengt
                 new String(entry.key(), StandardCharsets.ISO_8859_1));
     }
 
-    /** What stands for the fingerprint in tests; the real one is as evenly spread. */
+    /** Returns a stand-in for the fingerprint, distributed as evenly as the real one. */
     long fingerprint() {
         long z = key.hashCode() * 0x9E3779B97F4A7C15L + key.length();
         z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;

@@ -51,7 +51,7 @@ class HintPageTest {
         PageExample.assertShown(PAGE, "hint", directory.content(HintFile.name(SEGMENT.id())));
     }
 
-    /** Entries of version 1 are in the order of the segment, those of version 3 in that of the keys. */
+    /** Version 1 entries are in segment order, version 3 entries in key order. */
     @Test
     void goldenFilesOfAllVersionsAreReadable() throws Exception {
         HintEntry pear = new HintEntry(1, 1, 42, 132, 37, 1_893_456_000_000L, "pear");

@@ -119,7 +119,9 @@ class HintProperties {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /** Entries, index and filter are verified apart: each is right or refused, and one of them was touched. */
+    /**
+     * Entries, index and filter are verified separately. Each must be correct or rejected, and at least one rejected.
+     */
     private static void assertRejected(SimulatedDirectory directory, List<HintEntry> entries, String what) {
         List<HintEntry> seen = new ArrayList<>();
         boolean refused = false;
@@ -178,7 +180,7 @@ class HintProperties {
         assertTrue(e.getMessage().contains("version " + (HintFormat.NEWEST_VERSION + 1)), e.getMessage());
     }
 
-    /** A block that verifies and makes no sense is refused as a whole hint. */
+    /** One invalid block with a valid checksum invalidates the whole hint. */
     @Example
     void invalidContentWithValidChecksumIsRejected() throws Exception {
         HintEntry entry = new HintEntry(1, 0, 5, 64, 100, 0, "key");
@@ -186,12 +188,12 @@ class HintProperties {
         for (int[] change : new int[][] {
             {payload + 7, 0x80}, // a negative sequence
             {payload + 8, 63}, // an offset inside the header
-            {payload + 11, 0x80}, // an offset behind the segment
+            {payload + 11, 0x80}, // an offset past the segment's end
             {payload + 12, 3}, // a record that is no longer than its key
-            {payload + 15, 0x7F}, // a record that ends behind the segment
+            {payload + 15, 0x7F}, // a record that extends past the segment
             {payload + 16, 0}, // no key
             {payload + 16, 2}, // a key that ends before the block does
-            {payload + 16, 4}, // a key that ends behind the block
+            {payload + 16, 4}, // a key that extends past the block
             {payload + 18, 0}, // an unknown kind
             {payload + 18, 4}, // another one
             {payload + 19, 2}, // an unknown flag
@@ -235,7 +237,8 @@ class HintProperties {
     }
 
     /**
-     * A hint cut off behind a block or an index that is as long as its filter: that verifies, but not as the filter.
+     * If a hint is truncated after a block or index as long as its filter, that part has a valid checksum but must not
+     * pass as the filter.
      */
     @Example
     void otherBlocksAreNotMistakenForTheFilter() throws Exception {

@@ -33,7 +33,7 @@ class HintWalkTest {
         }
     }
 
-    /** Many enough for several blocks. */
+    /** Returns enough offsets for several blocks. */
     private static List<Integer> many() {
         List<Integer> offsets = new ArrayList<>();
         for (int offset = 64; offset + RECORD_LENGTH < SEGMENT_LENGTH; offset += RECORD_LENGTH) {
@@ -78,9 +78,7 @@ class HintWalkTest {
         assertEquals(List.of(), walk(0));
     }
 
-    /**
-     * A hint is sorted by key; a walk that can be resumed shows the order of the segment, whatever that of the keys.
-     */
+    /** A hint is sorted by key, but a resumable walk returns entries in segment order. */
     @Test
     void entriesAreReturnedInSegmentOrder() throws IOException, BadHintException {
         write(List.of(1064, 264, 964));
@@ -88,7 +86,7 @@ class HintWalkTest {
         assertEquals(List.of(964, 1064), walk(265));
     }
 
-    /** More than are sorted at a time. */
+    /** More entries than are sorted at a time. */
     @Test
     void longHintIsReadInSlices() throws IOException, BadHintException {
         List<Integer> offsets = new ArrayList<>();

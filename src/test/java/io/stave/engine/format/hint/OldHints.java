@@ -13,7 +13,7 @@ public final class OldHints {
 
     private OldHints() {}
 
-    /** Replaces a hint by what version 1 has of it: a block for each entry, in the order of the segment. */
+    /** Rewrites a hint in version 1 format: one block per entry, in segment order. */
     public static void replace(SimulatedDirectory directory, String name) throws IOException, BadHintException {
         HintHeader header = HintHeader.read(directory, name);
         StoreId store = header.storeId();

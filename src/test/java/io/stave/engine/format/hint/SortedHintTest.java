@@ -34,7 +34,7 @@ class SortedHintTest {
     /** Keys, and the sequences of their records. */
     private final TreeMap<byte[], Long> keys = new TreeMap<>(Arrays::compareUnsigned);
 
-    /** Keys that have much in common, of few different bytes, and some that are long. */
+    /** Returns keys with long common prefixes and few distinct bytes; some are long. */
     private byte[] anyKey() {
         int length = random.nextInt(50) == 0 ? 3000 : 1 + random.nextInt(24);
         byte[] key = new byte[length];
@@ -83,7 +83,7 @@ class SortedHintTest {
         }
     }
 
-    /** Keys that differ only behind what the index has of them, or just within that. */
+    /** Returns keys that differ only just before or after the end of the prefix stored in the index. */
     private byte[] anyLongKey() {
         byte[] key = new byte[HintIndex.MAX_FENCE_KEY - 3 + random.nextInt(500)];
         Arrays.fill(key, (byte) 'k');
@@ -125,7 +125,7 @@ class SortedHintTest {
         assertEquals(List.of(), directory.leaks());
     }
 
-    /** Who merges many runs has as many walks. */
+    /** Merging many runs keeps one iterator open per run. */
     @Test
     void iteratorDoesNotRetainLongKeys() throws Exception {
         for (int i = 1; i <= 20; i++) {
@@ -147,7 +147,7 @@ class SortedHintTest {
         }
     }
 
-    /** Of long keys the index has a beginning for each 16 KiB or more. */
+    /** For long keys, the index holds at most one prefix per 16 KiB. */
     @Test
     void indexStaysSmallWithLongKeys() throws Exception {
         for (int length : new int[] {300, 4_000, 20_000, 65_535}) {
@@ -166,7 +166,7 @@ class SortedHintTest {
         }
     }
 
-    /** Releases that do not know shortened keys refuse such a hint, and read the segment. */
+    /** Releases without shortened keys reject such a hint and scan the segment. */
     @Test
     void onlyShortenedKeysNeedANewerVersion() throws Exception {
         for (int length : new int[] {HintIndex.MAX_FENCE_KEY, HintIndex.MAX_FENCE_KEY + 1}) {
@@ -180,7 +180,7 @@ class SortedHintTest {
         }
     }
 
-    /** The file has whole keys in its index: {@code k} 300 times, then a number of three digits up to 199. */
+    /** The file's index holds full keys: {@code k} 300 times, then a three-digit number up to 199. */
     @Test
     void olderIndexWithFullKeysIsReadable() throws Exception {
         byte[] golden = Files.readAllBytes(Path.of("hints/golden-v3-long-keys.hint"));
@@ -195,7 +195,7 @@ class SortedHintTest {
         }
     }
 
-    /** What does not fit into the memory for sorting begins another run. */
+    /** A full sort buffer starts a new run. */
     @Test
     void manyLongKeysMakeSeveralRuns() throws Exception {
         for (int i = 1; i <= 300; i++) {

@@ -48,7 +48,7 @@ class ManifestCrashTest {
                 assertTrue(manifest.equals(OLD) || manifest.equals(NEW), "crash after " + after + ", seed " + seed);
                 assertTrue(!completed || manifest.equals(NEW), "installed and lost: seed " + seed);
                 found.add(manifest);
-                // A leftover of the crash does not hinder the next install.
+                // Crash leftovers must not prevent the next install.
                 ManifestFile.install(survivor, NEW.withSequenceCeiling(2000));
                 assertEquals(List.of(ManifestFile.NAME), survivor.list());
             }

@@ -127,7 +127,7 @@ class ManifestProperties {
         assertEquals(2, e.found());
     }
 
-    /** What verifies and cannot be was written by something that is not this release: it is not guessed at. */
+    /** Such content was not written by this release, so it is rejected rather than interpreted. */
     @Example
     void invalidContentWithValidChecksumIsCorruption() throws IOException {
         Manifest manifest = new Manifest(

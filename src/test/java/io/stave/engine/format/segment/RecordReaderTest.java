@@ -44,12 +44,12 @@ class RecordReaderTest {
 
         @Override
         public void endLoan() {
-            // The collector frees it.
+            // Freed by the garbage collector.
         }
 
         @Override
         public void release() {
-            // The collector frees it.
+            // Freed by the garbage collector.
         }
     }
 
@@ -160,7 +160,7 @@ class RecordReaderTest {
         }
     }
 
-    /** The record is whole, so the fingerprints of two keys must be the same. */
+    /** The record is intact, so two keys must share a fingerprint. */
     @Test
     void differentKeyIsACollision() {
         int length = put(AT, KEY, VALUE, 42, 0);
@@ -170,7 +170,7 @@ class RecordReaderTest {
         everyWayThrows(KeyCollisionException.class, AT, length, new byte[60_000]);
     }
 
-    /** Never a wrong value, and never taken for a collision: another key's fault would be blamed. */
+    /** A flipped bit must never yield a wrong value or be misreported as a key collision. */
     @Test
     void everyFlippedBitIsCorruption() {
         for (long expiry : new long[] {0, 1_800_000_000_000L}) {
@@ -184,7 +184,7 @@ class RecordReaderTest {
         }
     }
 
-    /** Up to 4 KiB a record is copied as a whole, from there on in pieces. */
+    /** Records up to 4 KiB are copied whole, longer ones in pieces. */
     @Test
     void recordsCopiedInPiecesAreVerified() {
         Random random = new Random(3);
@@ -212,9 +212,7 @@ class RecordReaderTest {
         memory.put(at, (byte) (memory.get(at) ^ 1 << bit % 8));
     }
 
-    /**
-     * Beyond 4 KiB a value's memory is as long as the lengths say: what they leave of it must not be less than nothing.
-     */
+    /** Above 4 KiB, the value's buffer is sized from the lengths, and that size must not be negative. */
     @Test
     void lengthThatEndsWithinTheKeyIsCorruption() {
         byte[] key = new byte[6000];
@@ -248,7 +246,7 @@ class RecordReaderTest {
         everyWayThrows(CorruptionException.class, AT, 36, KEY);
     }
 
-    /** Lengths that add up, although the value's is negative. */
+    /** The lengths add up, although the value length is negative. */
     @Test
     void negativeValueLengthIsCorruption() {
         int length = RecordFormat.HEADER_LENGTH + KEY.length + 2;
@@ -267,7 +265,7 @@ class RecordReaderTest {
         everyWayThrows(CorruptionException.class, AT + 1000, length, KEY);
     }
 
-    /** The page is gone: the disk failed, or somebody cut the file. */
+    /** The page is gone because the disk failed or the file was truncated. */
     @Test
     void unreadablePageIsReported() {
         Mapping broken = new Mapping() {

@@ -139,7 +139,7 @@ class SegmentAppenderTest {
         assertFalse(retired.contains(appender.segment().mapping()));
     }
 
-    /** A force of bytes that have their blocks already takes less. */
+    /** An fsync is cheaper if the blocks are already allocated. */
     @Test
     void smallSyncedAppendsTriggerZeroFill() throws IOException {
         byte[] expected = filled(2000 * 300);
@@ -148,13 +148,13 @@ class SegmentAppenderTest {
             assertTrue(appender.force());
         }
         int writes = directory.count(FileOp.WRITE, name -> true);
-        assertTrue(writes > 302 && writes < 320, () -> writes + " writes"); // the header, 300 appends, some zeros
+        assertTrue(writes > 302 && writes < 320, () -> writes + " writes"); // the header, 300 appends, some zero fills
         byte[] seen = new byte[expected.length];
         appender.segment().bytes().get(SegmentHeader.LENGTH, seen);
         assertArrayEquals(expected, seen);
     }
 
-    /** Room for many small appends is made at once. */
+    /** One zero fill covers many small appends. */
     @Test
     void smallUnsyncedAppendsTriggerZeroFill() throws IOException {
         byte[] expected = filled(2000 * 300);
@@ -163,15 +163,13 @@ class SegmentAppenderTest {
         }
         int writes = directory.count(FileOp.WRITE, name -> true);
         assertTrue(
-                writes > 306 && writes < 312, () -> writes + " writes"); // the header, 300 appends, zeros each 64 KiB
+                writes > 306 && writes < 312, () -> writes + " writes"); // the header, 300 appends, a zero fill every 64 KiB
         byte[] seen = new byte[expected.length];
         appender.segment().bytes().get(SegmentHeader.LENGTH, seen);
         assertArrayEquals(expected, seen);
     }
 
-    /**
-     * What is stored lies over zeros that were written, or the directory complains, and is seen as what is written is.
-     */
+    /** Mapped writes must land on zero-filled bytes (the directory checks this), and read back like ordinary writes. */
     @Test
     void smallAppendsUseTheMappingAndOthersWrite() throws IOException {
         appender = appender(64 << 20);
@@ -202,7 +200,7 @@ class SegmentAppenderTest {
         assertEquals(stored, directory.overwrites(), "what is forced next is written");
     }
 
-    /** What the page cache keeps in one piece is written in one, and mapped whole. */
+    /** Each page cache block is written in one call and mapped whole. */
     @Test
     void longSegmentIsZeroFilledInWholeBlocks() throws IOException {
         int block = PageCache.BLOCK;
@@ -222,7 +220,7 @@ class SegmentAppenderTest {
         assertEquals(List.of(2L << 20, 4L << 20, 6L << 20, 8L << 20, 10L << 20), blocks);
     }
 
-    /** They may be written in the background at any time, or never. */
+    /** The background zero fill may run at any time, or never. */
     @Test
     void zeroFillNeverOverwritesRecords() throws IOException {
         List<Runnable> late = new ArrayList<>();
@@ -231,11 +229,11 @@ class SegmentAppenderTest {
         byte[] expected = filled(9_000_000);
         for (int at = 0; at < expected.length; at += 1_000) {
             store(Arrays.copyOfRange(expected, at, at + 1_000));
-            if (at == 3_000_000) { // in time for the next one, and not for those behind it
+            if (at == 3_000_000) { // in time for the next block, but not for later ones
                 late.forEach(Runnable::run);
             }
         }
-        Runnable last = late.remove(late.size() - 1); // of a block that no record has come to
+        Runnable last = late.remove(late.size() - 1); // for a block that no record has reached
         late.forEach(Runnable::run);
         byte[] seen = new byte[expected.length];
         appender.segment().bytes().get(SegmentHeader.LENGTH, seen);
@@ -247,7 +245,7 @@ class SegmentAppenderTest {
         assertEquals(writes, directory.count(FileOp.WRITE, name -> true), "nobody needs them any more");
     }
 
-    /** They would stay on the disk. */
+    /** Excess zeros would stay on disk. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void zeroFillStopsAtTheSegmentCapacity(boolean forced) throws IOException {
@@ -269,7 +267,7 @@ class SegmentAppenderTest {
         }
     }
 
-    /** A store makes all of its block one that the next force has to write. */
+    /** A mapped write dirties its whole block, which the next fsync must then write. */
     @Test
     void mappedWritesAreAvoidedWithFrequentFsyncs() throws IOException {
         appender = appender(64 << 20);
@@ -323,10 +321,7 @@ class SegmentAppenderTest {
         assertEquals(200_000, appender.maxCapacity());
     }
 
-    /**
-     * The blocks that a force finds in place, because they were zeros: of the appends beyond the first MiB, each of
-     * which is forced.
-     */
+    /** Counts the synced appends beyond the first MiB whose blocks were already zero-filled. */
     @Test
     void zeroFillStaysAheadOfSyncedAppendsOfAnySize() throws IOException {
         for (int size : new int[] {500, 4000, 21_000, 24_000, 30_000, 33_000, 50_000}) {
@@ -356,7 +351,7 @@ class SegmentAppenderTest {
         }
     }
 
-    /** They are only zeros: what counts is written as if nothing had been. */
+    /** Zero fill is only an optimization, so records are written regardless. */
     @Test
     void failedZeroFillIsIgnored() throws IOException {
         directory.rule((act, name, position, length) -> {
@@ -429,7 +424,10 @@ class SegmentAppenderTest {
         }
     }
 
-    /** Power loss may keep the bytes and lose the zeros: then a write that was reported as failed would come back. */
+    /**
+     * A power failure could keep the bytes and lose the zeros over them, resurrecting a write that was reported as
+     * failed.
+     */
     @Test
     void undoSyncsOnlyIfBytesWereWritten() throws IOException {
         append(filled(5000));
@@ -442,12 +440,12 @@ class SegmentAppenderTest {
         assertEquals(forces + 1, directory.count(FileOp.FORCE, name -> true));
     }
 
-    /** On a full disk only pages that have their block already can be written. */
+    /** On a full disk, only already allocated pages can be written. */
     @Test
     void undoTouchesOnlyNonZeroPages() throws IOException {
         append(filled(5000));
         appender.reserve(60_000);
-        // A short write ends where the next page had no room.
+        // A short write ends at the first page that could not be allocated.
         long end = 3 * PAGE;
         appender.write(ByteBuffer.wrap(filled((int) (end - appender.position()))), appender.position());
         Set<Long> pages = new HashSet<>();

@@ -16,7 +16,7 @@ final class SegmentImage {
     static final StoreId STORE = new StoreId(0x0123456789ABCDEFL, 0x0FEDCBA987654321L);
     static final SegmentHeader HEADER = new SegmentHeader(STORE, 7, 1, 0);
 
-    /** A record as a visitor saw it; keys and values as one character a byte. */
+    /** A record as seen by a visitor; keys and values have one character per byte. */
     record Seen(long offset, int length, int kind, int flags, long sequence, long expiry, String key, String value) {
 
         static Seen of(RecordCursor r) {
@@ -116,7 +116,7 @@ final class SegmentImage {
         return this;
     }
 
-    /** Appends bytes that are no record. */
+    /** Appends bytes that are not a record. */
     SegmentImage raw(byte[] more) {
         int at = reserve(more.length);
         bytes.put(at, more);
@@ -135,12 +135,12 @@ final class SegmentImage {
         return Arrays.copyOf(bytes.array(), end);
     }
 
-    /** The end of the last complete batch or sync marker that lies wholly below {@code limit}. */
+    /** Returns the end of the last complete batch or sync marker entirely below {@code limit}. */
     long boundary(long limit, List<Long> ends) {
         return ends.stream().filter(e -> e <= limit).reduce(Long.valueOf(SegmentHeader.LENGTH), Math::max);
     }
 
-    /** The records of complete batches that lie wholly below {@code limit}. */
+    /** Returns the records of complete batches entirely below {@code limit}. */
     List<Seen> completeBelow(long limit) {
         List<Seen> complete = new ArrayList<>();
         List<Seen> batch = new ArrayList<>();
@@ -157,7 +157,7 @@ final class SegmentImage {
         return complete;
     }
 
-    /** Walks over {@code file} as a segment that was appended to, up to its end. */
+    /** Scans all of {@code file} as a log segment. */
     ScanResult scan(byte[] file, List<Seen> seen) throws IOException {
         return scan(file, file.length, true, seen);
     }

@@ -26,7 +26,7 @@ import net.jqwik.api.constraints.IntRange;
  */
 class SegmentScannerProperties {
 
-    /** One thing that an appender does. */
+    /** One appender operation. */
     record Step(int kind, int flags, long expiry, String key, String value) {}
 
     @Provide
@@ -46,7 +46,10 @@ class SegmentScannerProperties {
         return step.list().ofMaxSize(8);
     }
 
-    /** What steps make of a segment: sync markers only between batches, for where a force may have stood. */
+    /**
+     * Builds a segment from the steps. Sync markers go only between batches, and cover positions at which an fsync
+     * could have occurred.
+     */
     private static SegmentImage image(List<Step> steps) {
         SegmentImage image = new SegmentImage();
         boolean inBatch = false;
@@ -96,7 +99,7 @@ class SegmentScannerProperties {
         for (int length = SegmentHeader.LENGTH; length < whole.length; length++) {
             byte[] cut = Arrays.copyOf(whole, length);
             assertPrefix(image, cut, length, true);
-            // The same cut in a file that was extended ahead: zeros instead of an end, or instead of zeros.
+            // The same cut in a pre-extended file, where zeros follow instead of the end of the file.
             byte[] ahead = Arrays.copyOf(cut, whole.length + 40);
             int sound = Arrays.mismatch(ahead, 0, whole.length, whole, 0, whole.length);
             assertPrefix(image, ahead, sound < 0 ? whole.length : sound, true);
@@ -117,7 +120,7 @@ class SegmentScannerProperties {
         }
     }
 
-    /** A crash may keep any of the unforced sectors: here, tiny ones of 16 bytes, each old (zeros) or new. */
+    /** A crash may keep any subset of the unsynced sectors. Here they have 16 bytes, and each is old (zeros) or new. */
     @Property(tries = 300)
     void anySubsetOfSectorsYieldsAPrefixOfBatches(@ForAll("steps") List<Step> steps, @ForAll Random random)
             throws IOException {
@@ -136,7 +139,6 @@ class SegmentScannerProperties {
         assertPrefix(image, bytes, firstLost, true);
     }
 
-    /** Bytes behind the log that no appender wrote. */
     @Property(tries = 300)
     void noiseAfterTheLogIsNeverReturned(@ForAll("steps") List<Step> steps, @ForAll byte[] noise) throws IOException {
         SegmentImage image = image(steps);
@@ -147,8 +149,8 @@ class SegmentScannerProperties {
     }
 
     /**
-     * The bytes are whole below {@code sound}: every batch that lies there is shown, none that reaches beyond it,
-     * nothing else.
+     * Given bytes that are intact below {@code sound}, asserts that the scan returns exactly the batches that end there
+     * or earlier.
      */
     private static ScanResult assertPrefix(SegmentImage image, byte[] file, int sound, boolean increasing)
             throws IOException {
@@ -158,7 +160,7 @@ class SegmentScannerProperties {
         assertTrue(result.end() <= sound, () -> "sound up to " + sound + ": " + result);
         assertTrue(result.end() <= result.stoppedAt());
         assertTrue(result.synced() <= result.end());
-        // What was accepted is a whole segment of its own: recovery cuts there, and finds the same again (I10).
+        // The accepted prefix is a valid segment: recovery truncates there, and a rescan finds the same records (I10).
         List<Seen> again = new ArrayList<>();
         ScanResult cut = image.scan(Arrays.copyOf(file, (int) result.end()), again);
         assertEquals(seen, again);

@@ -48,7 +48,7 @@ class SegmentScannerTest {
         assertEquals(image.records, seen);
     }
 
-    /** Bitcask took a value that began like its tombstone marker for one. */
+    /** Bitcask treated a value that began with its tombstone marker as a tombstone. */
     @Test
     void valueIsNeverMistakenForATombstone() throws IOException {
         image.delete("k");
@@ -62,7 +62,7 @@ class SegmentScannerTest {
                 1, seen.stream().filter(r -> r.kind() == RecordFormat.TOMBSTONE).count());
     }
 
-    /** HaloDB's repair took a value of no bytes for the end of the file. */
+    /** HaloDB's repair treated an empty value as the end of the file. */
     @Test
     void emptyValuesAreOrdinaryRecords() throws IOException {
         for (int i = 0; i < 21; i++) {
@@ -255,7 +255,7 @@ class SegmentScannerTest {
         assertEquals(image.records.subList(0, 5), seen);
     }
 
-    /** A file that counts the bytes it delivers, and delivers each that was read before with a bit flipped. */
+    /** A file that counts the bytes read, and flips a bit in each byte that is read again. */
     private static final class CorruptOnRereadFile implements ReadableFile {
         private final byte[] bytes;
         private final BitSet before = new BitSet();
@@ -298,7 +298,7 @@ class SegmentScannerTest {
     @Test
     void batchesThatFitInTheWindowAreReadOnce() throws IOException {
         for (int i = 0; i < 20_000; i++) {
-            // Of up to 600,000 bytes.
+            // Batches of up to 600,000 bytes.
             String value = "v".repeat(1 + i % 500);
             if (i % 1777 == 0) {
                 image.put("k" + i, value);
@@ -317,7 +317,7 @@ class SegmentScannerTest {
         assertTrue(file.delivered <= file.length(), file.delivered + " of " + file.length());
     }
 
-    /** It is read twice, and what was verified the first time says nothing about the second. */
+    /** The batch is read twice, and the second read may return different bytes. */
     @Test
     void oversizedBatchIsVerifiedAgainOnSecondPass() throws IOException {
         for (int i = 0; i < 2000; i++) {
@@ -384,7 +384,7 @@ class SegmentScannerTest {
                 })));
     }
 
-    /** From each record on, a walk that is resumed shows the rest and ends where the whole walk does. */
+    /** A scan resumed at any record returns the remaining ones and ends where the full scan does. */
     @Test
     void resumedScanReturnsTheRemainingRecords() throws IOException {
         image.put("a", "1")
@@ -397,7 +397,7 @@ class SegmentScannerTest {
         ScanResult whole = image.scan(bytes, new ArrayList<>());
         for (int from = 0; from < image.records.size(); from++) {
             if (from > 0 && image.records.get(from - 1).continues()) {
-                continue; // no walk ends inside a batch
+                continue; // no scan ends inside a batch
             }
             Seen last = from == 0 ? null : image.records.get(from - 1);
             List<Seen> rest = new ArrayList<>();
@@ -428,7 +428,7 @@ class SegmentScannerTest {
         assertEquals(List.of(), seen);
     }
 
-    /** What lies behind zeros in a segment that is being appended to is no concern of those who follow it. */
+    /** A reader that tails an active segment ignores whatever follows zeros. */
     @Test
     void tailingScanStopsAtTheFirstZeros() throws IOException {
         image.put("a", "1").syncMarker(SegmentHeader.LENGTH).put("b", "2");

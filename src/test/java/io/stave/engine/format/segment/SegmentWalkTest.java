@@ -64,7 +64,7 @@ class SegmentWalkTest {
         assertEquals(image.records, rest());
     }
 
-    /** Whichever byte is wrong, what comes before is shown, and the place of the damage is named, each time. */
+    /** Whichever byte is corrupt, the earlier records are returned, and every attempt reports the offset. */
     @Test
     void corruptByteIsReportedAtItsRecordOffset() throws IOException {
         image.put("a", "1").syncMarker(SegmentHeader.LENGTH).put("b", "2").delete("c");

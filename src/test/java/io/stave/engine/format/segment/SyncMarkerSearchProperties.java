@@ -84,7 +84,10 @@ class SyncMarkerSearchProperties {
         assertEquals(0, search(image, image.syncMarker(image.end() + 1).toBytes(), 0));
     }
 
-    /** A value may hold the image of whatever lies in a store, and lie where a walk has lost its way. */
+    /**
+     * A value may contain any of a store's structures, and may be in a region where a scan has lost the record
+     * boundaries.
+     */
     @Example
     void imagesInsideAValueAreNeitherSyncMarkersNorRecords() throws IOException {
         SegmentImage source =
@@ -102,7 +105,7 @@ class SyncMarkerSearchProperties {
         assertEquals(image.records.subList(0, 1), seen);
         assertEquals(0, search(image, bytes, result.end()));
         assertEquals(0, search(image, bytes, value));
-        // Even where the copy is laid out at the place it came from, in another segment or in another store.
+        // Even if the copy is at its original offset, in another segment or another store.
         for (SegmentHeader header : new SegmentHeader[] {
             new SegmentHeader(SegmentImage.STORE, 8, 1, 0), new SegmentHeader(new StoreId(1, 1), 7, 1, 0)
         }) {

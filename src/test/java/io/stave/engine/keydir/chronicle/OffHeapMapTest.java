@@ -31,7 +31,7 @@ class OffHeapMapTest {
                 map.put(probe(i));
             }
         } catch (IllegalStateException e) {
-            // Full for good.
+            // The map is full.
         }
         assertTrue(i > 256, i + " keys");
         OffHeapMap larger = new OffHeapMap(new MapCapacity(2L * i, 4));

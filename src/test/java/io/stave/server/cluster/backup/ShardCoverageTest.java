@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the check that a set of shard copies covers all of the cluster's data, even if shards were split meanwhile. */
 class ShardCoverageTest {
 
-    /** Whether nodes with a copy each have all, given where each begins and ends. */
+    /** Whether the nodes cover all slots, given the start and end of each node's copy. */
     private static boolean areWhole(int... slots) {
         List<Slots> nodes = IntStream.range(0, slots.length / 2)
                 .mapToObj(node -> new Slots(slots[2 * node], slots[2 * node + 1]))

@@ -32,7 +32,6 @@ import java.util.stream.Stream;
 /** An in-memory cluster for planner tests. It applies steps as real nodes would. */
 final class ClusterModel {
 
-    /** A replica on a node. */
     private static final class Replica {
         private final PeerId name;
         private long applied;
@@ -45,7 +44,7 @@ final class ClusterModel {
         }
     }
 
-    /** Who is in the group of a shard; the first who votes and answers leads it. */
+    /** A shard's Raft group. The first reachable voter is the leader. */
     private static final class Group {
         private final List<PeerId> voters = new ArrayList<>();
         private final List<PeerId> learners = new ArrayList<>();
@@ -70,10 +69,10 @@ final class ClusterModel {
     Epochs epochs = Epochs.NONE;
     int forms = FeatureVersions.LATEST;
 
-    /** The nodes of the first release. */
+    /** The nodes that run the first release. */
     final Set<PeerId> old = new HashSet<>();
 
-    /** Whether the transfers to empty replicas finish. */
+    /** Whether transfers to empty replicas complete. */
     boolean copies = true;
 
     /** Nodes whose replicas apply nothing, with the bytes that each receives per second. */
@@ -89,7 +88,7 @@ final class ClusterModel {
     private final CatchUpTracker catchUp = new CatchUpTracker();
     private int names = 100;
 
-    /** A cluster of so many nodes, which all vote. */
+    /** Creates a cluster in which all nodes are voters. */
     ClusterModel(int nodes) {
         IntStream.rangeClosed(1, nodes).mapToObj(ClusterModel::node).forEach(node -> {
             voters.add(node);
@@ -160,7 +159,7 @@ final class ClusterModel {
                 .anyMatch(node -> node.getEndpoint().equals(replica.getEndpoint()) && !silent.contains(node));
     }
 
-    /** A second passes: leaders are elected, and replicas get what they lack. */
+    /** Advances one second: elects leaders and lets replicas catch up. */
     void pass() {
         groups.forEach((number, group) -> {
             group.written += writes;
@@ -211,10 +210,10 @@ final class ClusterModel {
     }
 
     /**
-     * Does what a planner wants until it has been content for a while.
+     * Executes a planner's steps until it has been idle for a while.
      *
-     * @param check is called after each step
-     * @return the steps
+     * @param check called after each step
+     * @return the executed steps
      */
     List<Step> settle(Planner planner, Consumer<Step> check) {
         List<Step> steps = new ArrayList<>();
@@ -294,12 +293,12 @@ final class ClusterModel {
         }
     }
 
-    /** The data of a replica is not to be trusted any more. */
+    /** Marks a replica as corrupt. */
     void damage(PeerId replica, int shard) {
         replicas.get(replica.getEndpoint()).get(shard).stopped = true;
     }
 
-    /** A node has a replica no more. */
+    /** Deletes a replica from its node. */
     void lose(PeerId replica, int shard) {
         replicas.get(replica.getEndpoint()).remove(shard);
     }
@@ -324,7 +323,6 @@ final class ClusterModel {
         }
     }
 
-    /** Who votes in a shard. */
     List<PeerId> voters(int shard) {
         return List.copyOf(groups.get(shard).voters);
     }
@@ -333,7 +331,7 @@ final class ClusterModel {
         return List.copyOf(groups.get(shard).learners);
     }
 
-    /** Whether a shard can be written, and all who vote in it have data. */
+    /** Whether a shard is writable and all its voters have data. */
     boolean isSound(int shard) {
         List<PeerId> group = groups.get(shard).voters;
         return group.stream().filter(this::answers).count() > group.size() / 2
@@ -347,7 +345,7 @@ final class ClusterModel {
         return group != null && group.leader != null;
     }
 
-    /** The node that has a replica. */
+    /** The node that hosts a replica. */
     PeerId member(PeerId replica) {
         return members().stream()
                 .filter(node -> node.getEndpoint().equals(replica.getEndpoint()))
@@ -364,7 +362,7 @@ final class ClusterModel {
         return leads;
     }
 
-    /** On how many nodes there are replicas. */
+    /** The number of nodes that host replicas. */
     long used() {
         return replicas.values().stream().filter(here -> !here.isEmpty()).count();
     }

@@ -8,7 +8,7 @@ package io.stave.server.cluster.control;
  */
 record Interruption(SimulatedProcedure procedure, int shards, int moment, int node, Fault fault, boolean comesBack) {
 
-    /** What befalls the node. */
+    /** The fault injected into the node. */
     enum Fault {
         KILL,
         PAUSE,

@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class InterruptionRun {
 
-    /** A node stays away for longer than clients wait, so that the others have to do without it. */
+    /** Longer than the outage that clients tolerate, so the cluster must make progress without the node. */
     private static final int AWAY_MILLIS = SimulatedClients.OUTAGE_MILLIS + 2_000;
 
     private static final long SETTLE_MILLIS = 1_000L * SimulationSchedule.SECONDS_TO_SETTLE;
     private static final long FOR_EVER_MILLIS = 10 * SETTLE_MILLIS;
 
-    /** The cases that the moments of this run allow. */
+    /** The interruptions that are possible at the moments of this run. */
     final List<Interruption> cases = new ArrayList<>();
 
-    /** The kinds of steps to which those moments belong. */
+    /** The step types to which those moments belong. */
     final Set<Class<?>> kinds = new HashSet<>();
 
     private final SimulatedProcedure procedure;
@@ -37,7 +37,7 @@ final class InterruptionRun {
     private final SimulatedOperator operator;
     private int moments;
 
-    /** Whether the node of the interruption is back or was given up, if there is one. */
+    /** Whether the interrupted node, if any, has returned or been abandoned. */
     private boolean isOver;
 
     private InterruptionRun(
@@ -63,7 +63,7 @@ final class InterruptionRun {
         return simulation.story();
     }
 
-    /** Whether the run has ended early, because the only copy of some data was on the node that never came back. */
+    /** Whether the run ended early because the only copy of some data was on the permanently lost node. */
     boolean hasLostOnlyCopy() {
         return procedure.beginsWithOneCopy() && operator.hasLostAllCopies();
     }
@@ -97,7 +97,7 @@ final class InterruptionRun {
         return isDone.getAsBoolean() && isTidy && isOver;
     }
 
-    /** Has time pass until the operator is content, all is as it should be, and the controller is idle. */
+    /** Advances time until the operator is done, the goal state is reached and the controller is idle. */
     private void settle(BooleanSupplier isContent, int idleSeconds) {
         long end = simulation.now() + SETTLE_MILLIS;
         boolean content = false;
@@ -133,7 +133,7 @@ final class InterruptionRun {
         }
     }
 
-    /** Each node that runs takes part: it votes, may come to lead, or is what the procedure is about. */
+    /** Every running node is involved: it votes, may become leader, or is the subject of the procedure. */
     private void note(int number, Moment moment) {
         if (moment.what() instanceof Step step) {
             Simulation.kinds(step).forEach(kinds::add);
@@ -157,7 +157,7 @@ final class InterruptionRun {
         }
         simulation.after(AWAY_MILLIS, () -> {
             isOver = true;
-            simulation.lastStep = simulation.now(); // What the node does when it is back is watched too.
+            simulation.lastStep = simulation.now(); // Keep checking after the node returns.
             if (comesBack) {
                 simulation.tell(node, "is back");
                 node.cutOff(0);

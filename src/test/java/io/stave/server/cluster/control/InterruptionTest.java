@@ -34,7 +34,7 @@ class InterruptionTest {
     private static final String CHOSEN = System.getProperty("stave.interruption");
     private static final List<Integer> SHARDS = List.of(1, 2);
 
-    /** A sample takes a prime above the number of nodes and of faults, and so meets all of them. */
+    /** The sampling stride: a prime above the number of nodes and of faults, so that a sample covers them all. */
     private static final int STRIDE = TestDepth.of(19, 7, 1);
 
     private static final int FAILURES_SHOWN = 30;
@@ -115,7 +115,7 @@ class InterruptionTest {
         }
     }
 
-    /** If this fails, {@link SimulatedProcedure} lacks the procedure that takes the new step. */
+    /** If this fails, add a {@link SimulatedProcedure} that exercises the new step. */
     @Test
     void casesCoverEveryKindOfStep() {
         assertEquals(Simulation.allKinds(), KINDS);

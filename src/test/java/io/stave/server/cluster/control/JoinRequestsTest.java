@@ -23,7 +23,7 @@ class JoinRequestsTest {
         public void after(int millis, Runnable task) {}
     };
 
-    /** One that comes back without its data has another name, and the cluster would wait for both. */
+    /** A node that returns without its data has a new id, and the cluster would wait for both ids. */
     @Test
     void removedNodeIsNotReadmitted() {
         JoinRequests applicants = new JoinRequests(node -> CompletableFuture.completedFuture(false), TIMER, () -> {});

@@ -41,7 +41,7 @@ class MembershipPlannerTest {
         assertTrue(cluster.state().hasJoined(node(2)));
     }
 
-    /** It was let ask while the last node of its release was still a member. */
+    /** Its request was accepted while the last node of its release was still a member. */
     @Test
     void nodeThatCannotReadTheLogIsNotAdded() {
         ClusterModel cluster = new ClusterModel(3);
@@ -53,7 +53,7 @@ class MembershipPlannerTest {
         assertEquals(List.of(node(4)), cluster.learners);
     }
 
-    /** Else three of four nodes would be needed, one of which is new, though two of three had been enough. */
+    /** Otherwise the quorum would grow from two of three to three of four nodes, one of them new. */
     @Test
     void newNodeIsPromotedAfterTheLostOneLeaves() {
         ClusterModel cluster = new ClusterModel(3);
@@ -119,7 +119,7 @@ class MembershipPlannerTest {
         return cluster;
     }
 
-    /** A node that is asked how it is may not have answered yet when it has all data. */
+    /** A node may have caught up before it has answered its first status poll. */
     @Test
     void regionIsRecordedBeforeTheNodeIsAdded() {
         ClusterModel cluster = inTwoRegions();
@@ -163,7 +163,7 @@ class MembershipPlannerTest {
         assertEquals(List.of(node(3), node(4)), cluster.voters);
     }
 
-    /** A leader has failed while it changed whether a node votes. */
+    /** The leader failed in the middle of a role change. */
     @Test
     void nodeRemovedForARoleChangeIsReadded() {
         ClusterModel cluster = inTwoRegions();
@@ -180,7 +180,7 @@ class MembershipPlannerTest {
         assertNull(planner.next(new ClusterModel(3).state()));
     }
 
-    /** Nodes come, go and fail in any order, and each time the cluster goes on as long as it did before. */
+    /** Nodes join, leave and fail in random order. No step may cost the cluster its majority. */
     @Test
     void noStepLosesTheMajority() {
         Random random = new Random(1);

@@ -32,7 +32,7 @@ class OperatorRequestsTest {
         assertDoesNotThrow(() -> OperatorRequests.requireRemovable(cluster.state(), node(2)));
     }
 
-    /** Else every write would wait for the one that is down, and the cluster could not even take that back. */
+    /** Otherwise every write would wait for the node that is down, and the removal could not even be undone. */
     @Test
     void nodeNeededForAMajorityCannotBeRemoved() {
         ClusterModel cluster = new ClusterModel(3);
@@ -62,7 +62,7 @@ class OperatorRequestsTest {
         assertEquals(List.of(), cluster.settle(new MembershipPlanner()), "it does not come back");
     }
 
-    /** Of two nodes the other one would have to agree, and if it failed right then neither could lead any more. */
+    /** With two nodes, the other one would have to agree, and if it failed just then neither could become leader. */
     @Test
     void leaderTransfersLeadershipBeforeRemoval() {
         ClusterModel cluster = new ClusterModel(4);
@@ -81,7 +81,7 @@ class OperatorRequestsTest {
         assertRefused("would wait for", () -> OperatorRequests.remove(cluster.state(), node(3), "!"));
     }
 
-    /** Else a shard would give up its replicas here for some that cannot be made there. */
+    /** Otherwise shards would drop their replicas for ones that cannot be created. */
     @Test
     void unreachableRegionCannotBecomePrimary() {
         ClusterModel cluster = new ClusterModel(3);
@@ -97,7 +97,7 @@ class OperatorRequestsTest {
         assertRefused("10.0.0.3:7380 does not", () -> OperatorRequests.makePrimary(cluster.state(), "eu"));
     }
 
-    /** Else nobody could have the shards, and the nodes would neither leave nor stay. */
+    /** Otherwise no node could host the shards, and the removal would never finish. */
     @Test
     void regionBeingRemovedCannotBecomePrimary() {
         ClusterModel cluster = new ClusterModel(3);

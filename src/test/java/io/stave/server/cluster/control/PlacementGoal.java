@@ -18,7 +18,7 @@ final class PlacementGoal {
     private final Simulation simulation;
     private final List<SimulatedNode> nodes;
 
-    /** The shards that vote on a node, and those that it leads. */
+    /** For each node, the shards in which it votes and those that it leads. */
     private final Map<SimulatedNode, Set<Integer>> held = new HashMap<>();
 
     private final Map<SimulatedNode, Set<Integer>> led = new HashMap<>();
@@ -45,7 +45,7 @@ final class PlacementGoal {
         return simulation.nodes.get(at);
     }
 
-    /** Says what is not so yet; empty if all is. */
+    /** Describes the first unmet goal, or returns an empty string. */
     static String missing(Simulation simulation, ShardMap map, Members members) {
         PlacementGoal places = new PlacementGoal(simulation, map, members);
         for (Part part : map.shards()) {
@@ -59,7 +59,7 @@ final class PlacementGoal {
                 : places.uneven();
     }
 
-    /** What fails together has as few replicas of a shard as possible. */
+    /** Checks that each failure domain has as few replicas of a shard as possible. */
     private String crowded(Part part) {
         Set<String> all = nodes.stream().map(node -> node.zone).collect(Collectors.toSet());
         long used = part.members().stream()
@@ -71,7 +71,7 @@ final class PlacementGoal {
                 : "";
     }
 
-    /** No node has so much more than another one that the other could take some of it. */
+    /** Checks that no node is so much more loaded than another that rebalancing would help. */
     private String uneven() {
         boolean hasZones = nodes.stream().anyMatch(node -> !node.zone.isEmpty());
         for (SimulatedNode full : nodes) {

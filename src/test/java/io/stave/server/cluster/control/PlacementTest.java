@@ -163,7 +163,7 @@ class PlacementTest {
         nodes.forEach(node -> assertEquals(
                 120 * node.weight() / 12, loads.get(node.name()), 1.0, () -> node + " has " + loads.get(node.name())));
 
-        // A zone is lost, and comes back.
+        // A zone is lost and then returns.
         List<Node> left =
                 nodes.stream().filter(node -> !node.zone().equals("zone1")).toList();
         Map<Integer, List<String>> without = Placement.of(left, REPLICAS, placed);
@@ -200,7 +200,7 @@ class PlacementTest {
         Map<Integer, Assignment> grown = Placement.of(regions, "us", REPLICAS, all(placed));
         assertEquals(13, moved(all(placed), all(grown)), 1);
 
-        // Another region votes: it has one replica of each by now, and the others keep one.
+        // Switch the primary region: it already has one replica of each shard, and the other regions keep one.
         Map<Integer, Assignment> turned = Placement.of(regions, "eu", REPLICAS, all(grown));
         assertEquals(2 * 40, moved(all(grown), all(turned)), 2);
         turned.forEach((shard, places) -> assertEquals(
@@ -211,7 +211,7 @@ class PlacementTest {
                         .count()));
     }
 
-    /** Whoever follows it adds one replica or gives up one, and asks again. */
+    /** The caller adds or drops one replica at a time and then recomputes the placement. */
     @Test
     void singleStepsConvergeOnThePlacement() {
         Random random = new Random(7);

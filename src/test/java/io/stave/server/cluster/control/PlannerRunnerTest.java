@@ -73,7 +73,7 @@ class PlannerRunnerTest {
         assertEquals(2, logged.size(), "it failed anew");
     }
 
-    /** Else one that fails each time would keep the others from theirs. */
+    /** Otherwise a step that always fails would starve the others. */
     @Test
     void ineffectiveStepIsSkippedOnce() {
         PlannerRunner agenda = new PlannerRunner("planning", state -> new NodeStep.Add(ClusterModel.node(2)));

@@ -16,7 +16,7 @@ class RecoveryPlannerTest {
 
     private final RecoveryPlanner planner = new RecoveryPlanner();
 
-    /** Five nodes with a shard on three of them, of which the last two are lost. */
+    /** Five nodes with a shard on three of them. The last two of those are lost. */
     private final ClusterModel cluster = new ClusterModel(5);
 
     private List<PeerId> lose() {
@@ -35,7 +35,7 @@ class RecoveryPlannerTest {
         assertFalse(cluster.isLed(2));
     }
 
-    /** It belongs to the cluster, and may have what nobody else has. */
+    /** It is still a member and may hold the only copy of some data. */
     @Test
     void shardWaitsForDownNodeEvenIfAnotherWasAbandoned() {
         List<PeerId> lost = lose();

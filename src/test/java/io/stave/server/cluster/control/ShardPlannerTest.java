@@ -26,7 +26,7 @@ class ShardPlannerTest {
 
     private final ShardPlanner planner = new ShardPlanner();
 
-    /** All is done that can be done; at any time each shard can be written, and has its data. */
+    /** Runs the planner to completion, checking that every shard stays writable and keeps its data. */
     private List<Step> settle(ClusterModel cluster) {
         return cluster.settle(planner, step -> cluster.map.shards().stream()
                 .filter(part -> part.number() > 1 && cluster.isLed(part.number()))
@@ -171,7 +171,7 @@ class ShardPlannerTest {
         assertTrue(planners.lasting().containsKey(ShardCondition.avoided(node(4).getEndpoint())));
     }
 
-    /** It may come back, and what it has need not be copied. */
+    /** It may return, and its data then need not be copied. */
     @Test
     void downNodeKeepsItsReplicas() {
         ClusterModel cluster = divided(4, 1);
@@ -207,7 +207,7 @@ class ShardPlannerTest {
         return cluster;
     }
 
-    /** The nodes of one region vote in all shards, and one of the other has the data. */
+    /** Asserts that every shard has its voters in one region and one learner in the other. */
     private static void assertVoteIn(ClusterModel cluster, Set<Endpoint> primary, Set<Endpoint> other) {
         for (Part part : cluster.map.shards()) {
             assertEquals(primary, nodes(cluster.voters(part.number())));
@@ -231,7 +231,7 @@ class ShardPlannerTest {
         assertVoteIn(cluster, nodes(3, 4), nodes(1, 2));
     }
 
-    /** Else the shards would give up replicas for some that cannot be made. */
+    /** Otherwise shards would drop their replicas for ones that cannot be created. */
     @Test
     void shardsStayPutWhileMostOfThePrimaryRegionIsDown() {
         ClusterModel cluster = new ClusterModel(5);
@@ -258,7 +258,7 @@ class ShardPlannerTest {
         assertFalse(cluster.voters(2).contains(lost));
     }
 
-    /** What is missing may still be needed to vote. */
+    /** The missing replica may still be needed as a voter. */
     @Test
     void noReplicaIsDroppedWithoutAReachableMajority() {
         ClusterModel cluster = divided(3, 1);
@@ -267,7 +267,7 @@ class ShardPlannerTest {
         assertEquals(List.of(), settle(cluster));
     }
 
-    /** Its group may just have changed, and the node not have heard of it. */
+    /** Its group may just have changed without the node knowing yet. */
     @Test
     void orphanedReplicaIsDeletedAfterAGracePeriod() {
         ClusterModel cluster = divided(4, 1);
@@ -285,7 +285,7 @@ class ShardPlannerTest {
         assertEquals(3, cluster.used());
     }
 
-    /** Until then the shard that was divided has to keep what it is made of. */
+    /** Until then, the parent shard must retain the child's data. */
     @Test
     void splitCompletesWhenAllReplicasExist() {
         ClusterModel cluster = new ClusterModel(3);
@@ -298,7 +298,7 @@ class ShardPlannerTest {
         assertEquals(0, cluster.map.shards().get(0).parent());
     }
 
-    /** A shard has forgotten it, for the cluster has gone on without nodes. */
+    /** The parent shard has lost the split in a quorum recovery. */
     @Test
     void splitIsRepeatedIfNoNodeCreatedTheChild() {
         ClusterModel cluster = divided(3, 1);
@@ -322,7 +322,7 @@ class ShardPlannerTest {
         assertTrue(cluster.voters.contains(node(2)));
     }
 
-    /** Nobody knows whether it has a replica that is needed. */
+    /** It is unknown whether the node hosts a replica that is still needed. */
     @Test
     void noNodeLeavesWhileAShardIsLeaderless() {
         ClusterModel cluster = divided(7, 1);
@@ -360,7 +360,7 @@ class ShardPlannerTest {
         assertEquals(List.of(), settle(full));
     }
 
-    /** Without the first one the others would need the one that is lost. */
+    /** If the first node left, the majority would depend on the lost one. */
     @Test
     void lostLeavingNodeDoesNotBlockOtherRemovals() {
         ClusterModel cluster = divided(3, 1);
@@ -370,7 +370,7 @@ class ShardPlannerTest {
         assertEquals(List.of(node(1)), cluster.voters);
     }
 
-    /** Its shard may need it, if another replica was lost a moment ago. */
+    /** Its shard may need it if another replica has just been lost. */
     @Test
     void leavingNodeStaysWhileAShardNeedsIt() {
         ClusterModel cluster = divided(3, 1);
@@ -384,7 +384,7 @@ class ShardPlannerTest {
         assertEquals(3, cluster.voters(2).size());
     }
 
-    /** Else the next loss would stop the shard, though there is a node that could have the data. */
+    /** Otherwise the next failure would stop the shard, although a node is available to host it. */
     @Test
     void briefOutageDoesNotShrinkAShard() {
         ClusterModel cluster = divided(4, 1);
@@ -402,7 +402,7 @@ class ShardPlannerTest {
         assertFalse(cluster.voters.contains(leaving));
     }
 
-    /** Out of the group it would never hear that it is to make one. */
+    /** Once out of the group, it would never learn that it must create the child replica. */
     @Test
     void parentReplicaStaysUntilItsChildExists() {
         ClusterModel cluster = divided(4, 1);

@@ -12,13 +12,13 @@ import java.util.Map;
  */
 final class SimulatedClients {
 
-    /** So long a group may take after a fault, or after its majority is back. */
+    /** The longest tolerated outage of a group after a fault or after it regains its majority. */
     static final int OUTAGE_MILLIS = 10_000;
 
-    /** From then on it may refuse one write, as it does while the lead is handed over, but not two in a row. */
+    /** After that, a group may reject one write, as during a leadership transfer, but not two in a row. */
     private static final int GAP_MILLIS = 2_000;
 
-    /** What was seen of a group. */
+    /** The observed state of a group. */
     private static final class Seen {
         private SimulatedEntry last;
         private long acknowledged;
@@ -43,12 +43,12 @@ final class SimulatedClients {
         simulation.after(500, this::write);
     }
 
-    /** A node has failed or was stopped, or an epoch begins, in which all groups elect anew. */
+    /** Called when a node fails or stops, or when a new epoch forces elections in all groups. */
     void expectOutage() {
         fault = simulation.now();
     }
 
-    /** Whether a group has stood still for too long, for a voter failed right after three had become two. */
+    /** Whether a group stalled too long because a voter failed right after a change from three voters to two. */
     boolean hasWaitedForOneOfTwo() {
         return hasWaitedForOneOfTwo;
     }
@@ -92,12 +92,12 @@ final class SimulatedClients {
         }
     }
 
-    /** Whether the next write would be too late to end an outage that began then. */
+    /** Whether the next write would come too late to end an outage that began at {@code since}. */
     private boolean isOverdue(long since) {
         return simulation.now() + 1_000 > since + OUTAGE_MILLIS;
     }
 
-    /** A voter without data counts for neither side: a group that waits for one has made it a voter too early. */
+    /** Ignores voters without data: a group that waits for one has promoted it too early. */
     private boolean hasMajority(int group, List<PeerId> voters) {
         int withData = 0;
         int living = 0;
@@ -107,7 +107,7 @@ final class SimulatedClients {
                 withData++;
                 living += node.isReachable() ? 1 : 0;
             } else if (node.replica(group) == null && node.mayMake(group)) {
-                withData++; // It has the data in the shard that was divided.
+                withData++; // It has the data in the parent shard.
             }
         }
         return 2 * living > withData;

@@ -129,7 +129,7 @@ final class SimulatedController implements ClusterOperations {
                 planners.lasting());
     }
 
-    /** Completes when a member has all that was acknowledged before; with false if that takes too long. */
+    /** Completes with true once a member has all writes acknowledged so far, or with false on timeout. */
     private CompletableFuture<Boolean> isUpToDate(PeerId member) {
         SimulatedReplica replica = simulation.nodes.get(member.getEndpoint()).home;
         SimulatedReplica leader = replica.leader == null ? null : replica.node.reach(replica.leader, GroupContext.HOME);
@@ -181,7 +181,7 @@ final class SimulatedController implements ClusterOperations {
         }
     }
 
-    // What steps do.
+    // Operations used by steps.
 
     @Override
     public CompletableFuture<Outcome> execute(int group, Transaction transaction) {
@@ -295,7 +295,7 @@ final class SimulatedController implements ClusterOperations {
         boolean isTried = home().handOver(next);
     }
 
-    // What nodes and people ask for.
+    // Requests from nodes and operators.
 
     private <T> CompletableFuture<T> atLeader(
             boolean isForwarded, Function<SimulatedController, CompletableFuture<T>> answer) {
@@ -316,7 +316,7 @@ final class SimulatedController implements ClusterOperations {
                         .atLeader(true, answer));
     }
 
-    /** Also one that is out of the group while it is changed. */
+    /** Includes a node that is temporarily out of the group for a role change. */
     List<PeerId> all() {
         List<PeerId> all = new ArrayList<>(members());
         PeerId changing = PeerId.parsePeer(regions().changing());
@@ -326,7 +326,7 @@ final class SimulatedController implements ClusterOperations {
         return all;
     }
 
-    /** Has a node in; completes with whether it is. */
+    /** Adds a node and completes with whether that succeeded. */
     CompletableFuture<Boolean> join(SimulatedNode joining) {
         PeerId name = joining.name;
         return atLeader(false, leader -> leader.add(joining, name));
@@ -334,7 +334,7 @@ final class SimulatedController implements ClusterOperations {
 
     private CompletableFuture<Boolean> add(SimulatedNode joining, PeerId name) {
         if (home().applied.records.forms() > joining.forms) {
-            joining.forms = FeatureVersions.LATEST; // Its operator follows the advice.
+            joining.forms = FeatureVersions.LATEST; // The operator upgrades the node, as advised.
             return node.failed("an older release cannot join");
         }
         PeerId before = all().stream()
@@ -368,7 +368,7 @@ final class SimulatedController implements ClusterOperations {
                 : applicants.admit(name, new Joining(joining.region, replaced, joining.forms));
     }
 
-    /** Whether a node belongs to the cluster, as a leader says who has all that was decided. */
+    /** Whether a node is a member, according to a leader that has applied all committed entries. */
     CompletableFuture<Boolean> isMember(PeerId name) {
         return atLeader(false, leader -> leader.home()
                 .append(new Transaction(List.of(), List.of(), false, null))
@@ -380,7 +380,7 @@ final class SimulatedController implements ClusterOperations {
                 }));
     }
 
-    /** Removes a node, or has it emptied first if it may have replicas of shards. */
+    /** Removes a node, draining it first if it may host shard replicas. */
     CompletableFuture<Boolean> remove(Endpoint removed) {
         return atLeader(false, leader -> {
             PeerId name = leader.all().stream()
@@ -397,7 +397,7 @@ final class SimulatedController implements ClusterOperations {
         });
     }
 
-    /** Has the next leader remove this node, which has given up the lead for that. */
+    /** Asks the next leader to remove this node, which has stepped down for that purpose. */
     private CompletableFuture<Boolean> askNext(Endpoint removed) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         if (!removed.equals(node.endpoint)) {
@@ -435,7 +435,7 @@ final class SimulatedController implements ClusterOperations {
                 map.leaving(), leaving, home().members().voters())));
     }
 
-    /** Has the cluster have at least so many shards. */
+    /** Sets the minimum number of shards. */
     CompletableFuture<?> divide(int count) {
         return atLeader(false, leader -> leader.note(map -> map.withMinShards(count)));
     }

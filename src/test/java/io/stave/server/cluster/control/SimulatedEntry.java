@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedEntry {
 
-    /** Who is in a group. */
+    /** A group's configuration. */
     record Members(List<PeerId> voters, List<PeerId> learners) {
 
         static final Members NONE = new Members(List.of(), List.of());
@@ -53,7 +53,7 @@ final class SimulatedEntry {
         }
     }
 
-    /** What the service has noted in a group, as its commands have left it. */
+    /** The service's internal records in a group, as produced by its commands. */
     static final class Records {
         private final Map<NamespacedKey, Value> all;
         private @Nullable Regions regions;
@@ -88,7 +88,7 @@ final class SimulatedEntry {
             return Slots.of(all.get(Slots.KEY));
         }
 
-        /** The groups that are to be made of the data here. */
+        /** The child shards still to be created from this group's data. */
         List<ChildShard> offspring() {
             if (offspring == null) {
                 byte[] prefix = NamespacedKey.clusterRecord(ChildShard.PREFIX).stored();
@@ -107,7 +107,7 @@ final class SimulatedEntry {
         }
     }
 
-    /** What the commands of one entry change. */
+    /** The changes made by the commands of one entry. */
     private static final class Writes extends KeyState {
         private final Map<NamespacedKey, Value> all;
         private final long index;
@@ -170,7 +170,7 @@ final class SimulatedEntry {
     final Members members;
     final Records records;
 
-    /** What became of its transaction; null if it has none. */
+    /** The outcome of the entry's transaction, or null if it has none. */
     final @Nullable Outcome outcome;
 
     private SimulatedEntry(
@@ -188,17 +188,17 @@ final class SimulatedEntry {
         this.outcome = outcome;
     }
 
-    /** The first of a group. */
+    /** Creates a group's first entry. */
     static SimulatedEntry first(long index, Members members, Map<NamespacedKey, Value> records) {
         return new SimulatedEntry(null, index, 1, members, new Records(records), null);
     }
 
-    /** The next one, which changes who is in the group, or only says that there is another term. */
+    /** Creates the next entry: a configuration change, or the no-op that starts a term. */
     SimulatedEntry next(long nextTerm, Members next) {
         return new SimulatedEntry(this, index + 1, nextTerm, next, records, null);
     }
 
-    /** So many writes of clients. */
+    /** Creates an entry that stands for {@code writes} client writes. */
     SimulatedEntry next(long nextTerm, long writes) {
         return new SimulatedEntry(this, index + writes, nextTerm, members, records, null);
     }
@@ -214,7 +214,7 @@ final class SimulatedEntry {
                 this, index + 1, nextTerm, members, new Records(changed), new Outcome(true, -1, results));
     }
 
-    /** Whether a log that ends here has another entry. */
+    /** Whether the log that ends with this entry contains {@code other}. */
     boolean has(SimulatedEntry other) {
         SimulatedEntry one = this;
         while (one != null && one.index > other.index) {
@@ -223,7 +223,7 @@ final class SimulatedEntry {
         return one == other;
     }
 
-    /** Whether a log that ends here is as good as another one for who wants to lead. */
+    /** Raft's election rule: whether this log is at least as up to date as the other. */
     boolean isAsNewAs(SimulatedEntry other) {
         return term > other.term || term == other.term && index >= other.index;
     }

@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedNode {
 
-    /** For so long somebody waits for an answer, and a request is good. */
+    /** Both the caller's timeout and the lifetime of a request. */
     static final int REQUEST_TIMEOUT_MILLIS = 5_000;
 
     private static final int SECONDS_ALONE = 5;
     private static final int LATE_MILLIS = 60_000;
     private static final int EPOCH_BITS = 32;
 
-    /** What a node says of itself. */
+    /** What a node reports about itself. */
     record Introduction(PeerId name, Epochs epochs, List<PeerId> members, NodeReport report) {}
 
     final Simulation simulation;
@@ -45,7 +45,7 @@ final class SimulatedNode {
     int forms = FeatureVersions.LATEST;
     boolean isShortOfSpace;
 
-    // On its disk.
+    // Persistent state.
     PeerId name;
 
     @Nullable
@@ -62,10 +62,10 @@ final class SimulatedNode {
 
     final TreeMap<Integer, SimulatedReplica> shards = new TreeMap<>();
 
-    /** The shards of which there was ever a replica. */
+    /** The shards that this node has ever hosted. */
     private final Set<Integer> unforgotten = new HashSet<>();
 
-    // The process.
+    // Volatile state.
     private boolean isUp;
     boolean isStopping;
     private int life;
@@ -75,10 +75,10 @@ final class SimulatedNode {
     final SimulatedPeers peers = new SimulatedPeers(this);
     SimulatedController controller = new SimulatedController(this);
 
-    /** Only nodes on the same side reach each other. */
+    /** The side of a network partition. Only nodes on the same side can communicate. */
     int side;
 
-    /** When it was last killed, paused, cut off, or brought back. */
+    /** When the node was last killed, paused, partitioned or restored. */
     long changed;
 
     SimulatedNode(Simulation simulation, int number) {
@@ -154,7 +154,7 @@ final class SimulatedNode {
         return isUp && simulation.now() >= pausedUntil;
     }
 
-    /** Whether clients and people get an answer from it. */
+    /** Whether the node responds to clients and operators. */
     boolean isReachable() {
         return isRunning() && side == 0 && !state.isOut();
     }
@@ -173,13 +173,13 @@ final class SimulatedNode {
         return group == GroupContext.HOME ? home : shards.get(group);
     }
 
-    /** Does something later, if this process still runs. */
+    /** Schedules a task that runs only if this process is still alive. */
     void after(long millis, Runnable work) {
         int of = life;
         simulation.after(millis, () -> run(of, work));
     }
 
-    /** Does something now, after a pause, or never if this process was killed. */
+    /** Runs a task now, or after a pause ends, or never if this process was killed. */
     void whenRunning(Runnable work) {
         run(life, work);
     }
@@ -200,7 +200,7 @@ final class SimulatedNode {
     }
 
     void fail(CompletableFuture<?> done, String why) {
-        if (!done.isDone()) { // Most time limits end long after the answer, and a stack trace is expensive.
+        if (!done.isDone()) { // Most timeouts fire long after the response, and a stack trace is expensive.
             after(0, () -> done.completeExceptionally(new ServiceException(Reason.UNAVAILABLE, why)));
         }
     }
@@ -209,7 +209,7 @@ final class SimulatedNode {
         return CompletableFuture.failedFuture(new ServiceException(Reason.UNAVAILABLE, why));
     }
 
-    /** Has another node do something, which may come late, twice or never, and so may its answer. */
+    /** Calls another node. Both request and response may be delayed, duplicated or lost. */
     <T> CompletableFuture<T> call(Endpoint to, Supplier<CompletableFuture<T>> service) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         after(REQUEST_TIMEOUT_MILLIS, () -> fail(answer, to + " does not answer"));
@@ -263,7 +263,7 @@ final class SimulatedNode {
         });
     }
 
-    /** The replica of a group that goes by a name, if it can be spoken to. */
+    /** Returns the group's replica with the given id, if it is reachable. */
     @Nullable
     SimulatedReplica reach(PeerId peer, int group) {
         SimulatedNode other = simulation.nodes.get(peer.getEndpoint());
@@ -308,7 +308,7 @@ final class SimulatedNode {
                 peers.ownReport());
     }
 
-    /** Whether another node is to be listened to. This one stops if the cluster has gone on without it. */
+    /** Whether to accept messages from another node. Stops this node if the cluster has recovered without it. */
     boolean meets(Introduction other) {
         boolean isMember = state == State.MEMBER && other.members.contains(name);
         if (!state.isOut() && epochs.isSupersededBy(other.epochs, isMember)) {
@@ -324,7 +324,7 @@ final class SimulatedNode {
         return other.epochs.number() == epochs.number();
     }
 
-    /** Has lost nodes hear that the cluster has gone on without them, and those that have joined them meanwhile. */
+    /** Notifies lost nodes, and any that have since joined them, that the cluster has recovered without them. */
     void callLost() {
         for (PeerId lost : NodeFile.peers(epochs.allLost())) {
             if (isElsewhere(lost)) {
@@ -352,7 +352,7 @@ final class SimulatedNode {
                 });
     }
 
-    /** It never comes back, nor does what was on its disk. */
+    /** Loses the node and its disk permanently. */
     void lose() {
         stop();
         home.damage();
@@ -360,7 +360,7 @@ final class SimulatedNode {
         state = State.REMOVED;
     }
 
-    /** Goes on without nodes that are lost. */
+    /** Starts a new epoch without the lost nodes. */
     void begin(Epochs next, List<PeerId> members) {
         epochs = next;
         known = members;
@@ -423,7 +423,7 @@ final class SimulatedNode {
         });
     }
 
-    /** Makes replicas of the groups that have got slots of one that is here. */
+    /** Creates the replicas of a local parent's child shards. */
     private void makeOffspring(SimulatedReplica parent) {
         if (parent.applied == null || parent.stopped) {
             return;
@@ -443,12 +443,12 @@ final class SimulatedNode {
         }
     }
 
-    /** Whether a replica may still be made here, of what this node has of another group. */
+    /** Whether a replica may still be created here from the local data of its parent. */
     boolean mayMake(int shard) {
         return !unforgotten.contains(shard);
     }
 
-    /** Begins an empty replica, unless there is one that works. */
+    /** Creates an empty replica, unless a working one exists. */
     void host(int shard, PeerId itsName) {
         SimulatedReplica there = shards.get(shard);
         if (there == null || there.stopped) {
@@ -461,7 +461,7 @@ final class SimulatedNode {
         }
     }
 
-    /** Deletes a replica, unless a leader counts on it. */
+    /** Deletes a replica, unless a leader depends on it. */
     void drop(int shard, PeerId itsName) {
         SimulatedReplica there = shards.get(shard);
         if (there != null

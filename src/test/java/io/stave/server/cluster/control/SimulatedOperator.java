@@ -31,23 +31,23 @@ final class SimulatedOperator {
     private static final int REPEAT_MILLIS = 4_000;
     private static final int RESTART_MILLIS = 1_000;
 
-    /** Nodes that do not answer hold {@code recover} up twice. */
+    /** Unreachable nodes delay {@code recover} by two timeouts. */
     private static final int RECOVER_MILLIS = 2 * SimulatedNode.REQUEST_TIMEOUT_MILLIS + 1_000;
 
-    /** So long shards may take to follow when {@code recover} has succeeded. */
+    /** The time allowed for shards to recover after {@code recover} succeeds. */
     private static final int RECOVERED_MILLIS = 60_000;
 
     private final Simulation simulation;
     private final SimulatedClients clients;
 
-    /** The nodes that are known never to come back, and those of them that are to be removed. */
+    /** The nodes known to be permanently lost, and those of them that are to be removed. */
     private final Set<SimulatedNode> dead = new LinkedHashSet<>();
 
     private final Set<SimulatedNode> unwanted = new LinkedHashSet<>();
 
     private final Set<SimulatedNode> restarted = new HashSet<>();
 
-    /** When a command may be given again. */
+    /** The earliest time at which each command may be repeated. */
     private final Map<String, Long> waits = new HashMap<>();
 
     private int commands;
@@ -86,7 +86,7 @@ final class SimulatedOperator {
         return status().records.map();
     }
 
-    /** The name by which the cluster knows the node at an address; null if it has none there. */
+    /** The member id of the node at an address, or null if there is no such member. */
     private @Nullable PeerId member(SimulatedNode node) {
         List<PeerId> all = new ArrayList<>(status().members.all());
         all.add(PeerId.parsePeer(status().records.regions().changing()));
@@ -105,7 +105,7 @@ final class SimulatedOperator {
         return true;
     }
 
-    /** Gives a command to one node after the other. */
+    /** Issues a command, rotating through the nodes. */
     private void give(String command, Function<SimulatedController, CompletableFuture<?>> wish) {
         List<SimulatedNode> asked = nodes().stream()
                 .filter(node -> node.isReachable() && node.home.applied != null)
@@ -115,7 +115,7 @@ final class SimulatedOperator {
         }
     }
 
-    /** Starts a node with an empty directory, and another machine in its place if that one dies. */
+    /** Starts a node with an empty directory, and a replacement if that node dies. */
     BooleanSupplier join(SimulatedNode first, @Nullable SimulatedNode replaced) {
         start(first, replaced);
         return new BooleanSupplier() {
@@ -183,7 +183,7 @@ final class SimulatedOperator {
         return nodes().stream().filter(node -> member(node) != null).toList();
     }
 
-    /** Restarts a node when all members are ready: the leader if it is due, so that the lead is handed over often. */
+    /** Restarts one node once all members are ready. Prefers the leader, to exercise leadership transfer. */
     private void restartNext(Predicate<SimulatedNode> isDue) {
         List<SimulatedNode> members = members();
         if (members.stream().allMatch(SimulatedOperator::isReady)) {
@@ -221,21 +221,21 @@ final class SimulatedOperator {
         });
     }
 
-    /** A node is lost before a procedure begins, which is to take it out of the cluster. */
+    /** Loses a node before the procedure that is to remove it begins. */
     void lose(SimulatedNode node) {
         clients.expectOutage();
         node.stop();
         dead.add(node);
     }
 
-    /** Learns that a node will not come back. */
+    /** Records that a node will not return. */
     void giveUp(SimulatedNode node) {
         simulation.tell("operator", "gives up " + node);
         dead.add(node);
         unwanted.add(node);
     }
 
-    /** Does what dead nodes call for; returns whether none of them is left in the cluster. */
+    /** Handles dead nodes, and returns whether all of them have left the cluster. */
     boolean tidy() {
         if (dead.isEmpty()) {
             return true;
@@ -271,14 +271,16 @@ final class SimulatedOperator {
                 .anyMatch(voters -> 2 * living(group, voters) <= voters.size());
     }
 
-    /** Whether only dead nodes have the data of some group: then nothing helps but a backup. */
+    /** Whether only dead nodes have some group's data, so that only a backup could help. */
     boolean hasLostAllCopies() {
         return !dead.isEmpty()
                 && simulation.checks.groups().stream().anyMatch(group -> simulation.replicas(group).stream()
                         .noneMatch(replica -> !dead.contains(replica.node) && replica.last != null));
     }
 
-    /** Asks the node that knows most, which any other one names, and confirms only if all that live answer. */
+    /**
+     * Runs recovery on the most up-to-date node, which any other node names. Confirms only if all live nodes respond.
+     */
     private void recover() {
         List<SimulatedNode> left = nodes().stream()
                 .filter(node -> !dead.contains(node) && !node.state.isOut())

@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 /** The simulated counterpart of {@link PeerMonitor}: polls the status of peers and reports this node's own. */
 final class SimulatedPeers {
 
-    /** A member counts as lost when it has not answered for so long. */
+    /** A member counts as lost after not responding for this long. */
     static final int SILENT_MILLIS = 3_000;
 
     private static final Result NOTHING = new Result(0, "");
 
-    /** What is known of another member. */
+    /** The known state of another member. */
     private static final class Peer {
         private long heard;
         private boolean hasAnswered;
@@ -46,7 +46,7 @@ final class SimulatedPeers {
         peers.clear();
     }
 
-    /** To be called once a second. */
+    /** Polls all peers. Call once per second. */
     void ask() {
         List<PeerId> all = node.home.members().all();
         peers.keySet().retainAll(all);
@@ -76,7 +76,7 @@ final class SimulatedPeers {
         });
     }
 
-    /** What each node that answers has said of its replicas. */
+    /** The replica states reported by each reachable node. */
     Map<Endpoint, List<ShardState>> replicas() {
         Map<Endpoint, List<ShardState>> replicas = new LinkedHashMap<>();
         replicas.put(node.endpoint, states());

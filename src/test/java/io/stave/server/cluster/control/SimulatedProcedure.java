@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
  * procedure that adds or removes nodes also moves replicas and transfers leadership.
  */
 enum SimulatedProcedure {
-    /** Two nodes join the first one at once. */
+    /** Two nodes join the first one concurrently. */
     FOUND(1, 0) {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {
@@ -26,7 +26,7 @@ enum SimulatedProcedure {
             return operator.join(operator.newNode(), null);
         }
     },
-    /** A member has lost its disk, and joins at the same address. */
+    /** A member loses its disk and rejoins at the same address. */
     REJOIN(3, 0) {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {
@@ -40,7 +40,7 @@ enum SimulatedProcedure {
             return () -> operator.remove(node);
         }
     },
-    /** The node hands over the lead first. */
+    /** The node transfers leadership first. */
     REMOVE_LEADER(4, 0) {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {
@@ -74,7 +74,7 @@ enum SimulatedProcedure {
             return operator.join(operator.newNode(), node);
         }
     },
-    /** The primary region is lost, and the other one goes on. */
+    /** The primary region is lost and the other one takes over. */
     RECOVER(3, 2) {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {
@@ -94,7 +94,7 @@ enum SimulatedProcedure {
             return PRIMARY.begin(operator);
         }
     },
-    /** One shard more. */
+    /** Adds one shard. */
     DIVIDE(3, 0) {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {
@@ -102,16 +102,16 @@ enum SimulatedProcedure {
             return () -> operator.divide(shards);
         }
     },
-    /** The replica of a shard is damaged, and the controller makes another one. */
+    /** A shard replica is damaged and the controller replaces it. */
     REPAIR(3, 0) {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {
             int shard = operator.map().shards().get(0).number();
             operator.follower(shard).replica(shard).damage();
-            return () -> true; // No cluster is at rest with a damaged replica.
+            return () -> true; // The cluster cannot settle while a replica is damaged.
         }
     },
-    /** One node after the other is stopped by {@code SIGTERM}, hands over what it leads, and is started again. */
+    /** A rolling restart: each node gets {@code SIGTERM}, transfers its leaderships and is started again. */
     RESTART(3, 0) {
         @Override
         BooleanSupplier begin(SimulatedOperator operator) {
@@ -131,13 +131,13 @@ enum SimulatedProcedure {
     private final int near;
     private final int far;
 
-    /** Begins with so many nodes in the primary region, and in another one. */
+    /** Starts with {@code near} nodes in the primary region and {@code far} in another. */
     SimulatedProcedure(int near, int far) {
         this.near = near;
         this.far = far;
     }
 
-    /** Makes the nodes with which it begins. */
+    /** Creates the initial nodes. */
     List<SimulatedNode> nodes(SimulatedOperator operator) {
         for (int i = 0; i < near + far; i++) {
             SimulatedNode node = operator.newNode();
@@ -147,26 +147,26 @@ enum SimulatedProcedure {
         return operator.nodes();
     }
 
-    /** Whether the cluster that it begins with is as wanted; asked once a second. */
+    /** Whether the initial cluster is ready. Polled once per second. */
     boolean prepare(SimulatedOperator operator, int shards) {
         return (far == 0 || operator.makePrimary(NEAR)) && (shards == 1 || operator.divide(shards));
     }
 
-    /** Whether it has cases with so many shards. */
+    /** Whether the procedure is run with this number of shards. */
     boolean isPlayed(int shards) {
         return switch (this) {
-            case REPAIR -> shards > 1; // The group of all nodes repairs itself, without the controller.
-            case PRIMARY -> shards > 1; // The costliest one; home takes the same steps as with one shard.
-            case PRIMARY_TO_TWO -> shards == 1; // Shards change regions in PRIMARY, and go to two in REMOVE_TO_TWO.
+            case REPAIR -> shards > 1; // The home group repairs itself without the controller.
+            case PRIMARY -> shards > 1; // The costliest; the home group takes the same steps as with one shard.
+            case PRIMARY_TO_TWO -> shards == 1; // For shards, PRIMARY and REMOVE_TO_TWO cover this.
             default -> true;
         };
     }
 
-    /** Whether some data is on one node alone when it begins, and so is lost with that node. */
+    /** Whether some data initially has a single copy, which is lost with its node. */
     boolean beginsWithOneCopy() {
         return this == FOUND || this == RECOVER;
     }
 
-    /** Begins it. The result is asked once a second, repeats commands if needed, and says whether all is done. */
+    /** Starts the procedure. The result is polled once per second; it retries commands and reports completion. */
     abstract BooleanSupplier begin(SimulatedOperator operator);
 }

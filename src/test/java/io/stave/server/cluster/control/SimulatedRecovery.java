@@ -19,7 +19,7 @@ import java.util.function.Function;
 /** The simulated counterpart of {@link QuorumRecovery}. */
 final class SimulatedRecovery {
 
-    /** The action by which the nodes that are left go on to another epoch. */
+    /** The action by which the surviving nodes start a new epoch. */
     static final String NEW_EPOCH = "begins an epoch";
 
     private final SimulatedNode node;
@@ -31,9 +31,9 @@ final class SimulatedRecovery {
     }
 
     /**
-     * Has the cluster go on without the nodes that do not answer.
+     * Recovers the cluster without the unreachable nodes.
      *
-     * @param left the nodes that somebody expects to answer; else he does not confirm it
+     * @param left the nodes that must respond for the operator to confirm
      */
     CompletableFuture<Boolean> recover(List<PeerId> left) {
         boolean isLed = node.home.isLed();

@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedReplica {
 
-    /** So often a leader speaks to the others. */
+    /** The heartbeat interval. */
     static final int TICK_MILLIS = 250;
 
     private static final int SILENT_MILLIS = 1_500;
     private static final int HAND_OVER_MILLIS = 1_000;
 
-    /** A change of who is in the group. */
+    /** A configuration change. */
     private static final class Change {
         private final Members next;
         private final @Nullable PeerId adding;
@@ -45,24 +45,23 @@ final class SimulatedReplica {
     final int group;
     final PeerId name;
 
-    // On its disk.
+    // Persistent state.
     long term;
 
-    /** The end of its log; null if it has no data yet. */
+    /** The last log entry, or null if the replica has no data yet. */
     @Nullable
     SimulatedEntry last;
 
-    /** The last entry that it has applied. */
     @Nullable
     SimulatedEntry applied;
 
-    /** Whether its data is not to be trusted. */
+    /** Whether the replica is damaged. */
     boolean stopped;
 
-    // In memory.
+    // Volatile state.
     boolean leads;
 
-    /** Whether it refuses writes, because its node is being stopped. */
+    /** Whether the replica rejects writes because its node is shutting down. */
     boolean hasResigned;
 
     @Nullable
@@ -75,7 +74,7 @@ final class SimulatedReplica {
     private @Nullable PeerId next;
     private long nextUntil;
 
-    /** With whom it goes on, whatever its log says. */
+    /** A forced configuration that overrides the one in the log. */
     private @Nullable Members alone;
 
     private final List<Write> writes = new ArrayList<>();
@@ -89,7 +88,7 @@ final class SimulatedReplica {
         start();
     }
 
-    /** Forgets what was in memory only. */
+    /** Resets the volatile state. */
     void start() {
         leads = false;
         hasResigned = false;
@@ -102,7 +101,7 @@ final class SimulatedReplica {
         wait(1);
     }
 
-    /** Its disk returns what it should not: it takes no part any more. */
+    /** Simulates disk corruption: the replica stops participating. */
     void damage() {
         stopped = true;
         node.changed = now();
@@ -130,7 +129,7 @@ final class SimulatedReplica {
         return leads || leader != null && now() - heard < 2 * SILENT_MILLIS;
     }
 
-    /** To be called every {@link #TICK_MILLIS}. */
+    /** Call every {@link #TICK_MILLIS}. */
     void tick() {
         if (leads) {
             lead();
@@ -161,21 +160,22 @@ final class SimulatedReplica {
             leads = true;
             leader = name;
             heard = now();
-            last = last.next(term, members()); // It is busy with this change until a majority has it.
+            last = last.next(term, members()); // This change blocks others until it is committed.
             alone = null;
             node.simulation.checks.elected(this);
             lead();
         }
     }
 
-    /** A candidate that is told to take over asks for no pre-votes, so its log alone counts. */
+    /** The target of a leadership transfer skips the pre-vote, so only its log matters. */
     private boolean supports(SimulatedReplica candidate, boolean isTold) {
         return last != null && candidate.last.isAsNewAs(last) && (isTold || grantsPreVote(candidate));
     }
 
     /**
-     * As with {@code VoteRequests}, a replica refuses a candidate that it does not know as a voter only if it has no
-     * vote itself. As in the engine, a leader that was heard lately keeps it from voting, a candidacy of its own not.
+     * As in {@code RequestVoteHandler}, a replica rejects a candidate that it does not know as a voter only if it is
+     * not a voter itself. As in JRaft, a recent message from a leader prevents it from voting, but its own candidacy
+     * does not.
      */
     private boolean grantsPreVote(SimulatedReplica candidate) {
         List<PeerId> voters = members().voters();
@@ -184,7 +184,7 @@ final class SimulatedReplica {
                 && (leader == null || now() - heard > SILENT_MILLIS / 2);
     }
 
-    /** Goes on to a term in which another one leads, or nobody yet. */
+    /** Moves to a term with another leader, or none yet. */
     void follow(long next) {
         term = Math.max(term, next);
         if (leads) {
@@ -242,7 +242,7 @@ final class SimulatedReplica {
         }
     }
 
-    /** Takes what a leader sends; returns whether it has all. */
+    /** Accepts entries from a leader and returns whether this replica has caught up. */
     private boolean take(SimulatedReplica from) {
         if (leads) {
             endLead("another one leads");
@@ -278,7 +278,7 @@ final class SimulatedReplica {
         }
     }
 
-    /** A member that is to vote gets all data before. */
+    /** A member must catch up before it becomes a voter. */
     private void catchUp() {
         if (change == null || change.entry != null) {
             return;
@@ -287,7 +287,7 @@ final class SimulatedReplica {
         if (change.adding == null || other != null && other.term <= term && other.take(this)) {
             node.simulation.checks.changes(this, change.next);
             if (TwoVoterChanges.isOne(members().voters(), change.next.voters())) {
-                // The one change in the middle of which a single fault stops the group.
+                // The only change during which a single fault stops the group.
                 Moment moment = new Moment(node, "appends the change of group " + group + " to two voters", true);
                 node.after(0, () -> node.simulation.interrupter.accept(moment));
             }
@@ -314,7 +314,7 @@ final class SimulatedReplica {
         }
     }
 
-    /** Has another one lead; returns whether it is tried. */
+    /** Starts a leadership transfer and returns whether it was attempted. */
     boolean handOver(PeerId to) {
         if (!leads || isChanging() || !members().voters().contains(to) || to.equals(name)) {
             return false;
@@ -324,12 +324,12 @@ final class SimulatedReplica {
         return true;
     }
 
-    /** Whether no write waits for its answer here. */
+    /** Whether no write is pending on this replica. */
     boolean isDrained() {
         return !leads || applied == last;
     }
 
-    /** While the lead is handed over it knows of none; if nobody takes over, it leads again. */
+    /** False during a leadership transfer. If the transfer fails, this replica resumes as leader. */
     boolean knowsLeader() {
         return leader != null && next == null;
     }
@@ -342,7 +342,7 @@ final class SimulatedReplica {
         return change != null || applied.term != term;
     }
 
-    /** Completes with null if nothing was done, for this one does not lead. */
+    /** Completes with null if nothing was appended because this replica is not the leader. */
     CompletableFuture<Outcome> append(Transaction transaction) {
         if (!takesWrites()) {
             return CompletableFuture.completedFuture(null);
@@ -353,7 +353,7 @@ final class SimulatedReplica {
         return done;
     }
 
-    /** Clients write so much. */
+    /** Appends {@code count} client writes. */
     void write(int count) {
         if (takesWrites()) {
             last = last.next(term, (long) count);
@@ -401,7 +401,7 @@ final class SimulatedReplica {
         return change.done;
     }
 
-    /** Goes on alone, whoever was in the group. */
+    /** Becomes the only voter, regardless of the previous configuration. */
     void leadAlone(List<PeerId> learners) {
         follow(term + 1);
         alone = new Members(List.of(name), learners);

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedShutdown {
 
-    /** The action by which the process ends. */
+    /** The action by which the process exits. */
     static final String END = "ends";
 
-    /** For each group, as in {@link LeaderService}. */
+    /** Per group, as in {@link LeaderService}. */
     private static final int RESIGN_MILLIS = 1_500;
 
     private static final int PAUSE_MILLIS = 20;
@@ -50,7 +50,7 @@ final class SimulatedShutdown {
         }
     }
 
-    /** Refuses new writes, answers those under way, and tells another voter to lead. */
+    /** Rejects new writes, completes pending ones and transfers leadership to another voter. */
     private void resign(SimulatedReplica replica, Runnable then) {
         if (!replica.leads) {
             then.run();
@@ -79,7 +79,7 @@ final class SimulatedShutdown {
         await(replica::knowsLeader, deadline, () -> reach(what, true, () -> node.after(PAUSE_MILLIS, then)));
     }
 
-    /** Home goes by what the members have said last. */
+    /** The home group chooses by the members' latest reports. */
     private @Nullable PeerId furthestThatAnswers() {
         Map<PeerId, NodeReport> reports = node.peers.reports();
         Set<PeerId> silent = node.peers.silent();
@@ -90,7 +90,7 @@ final class SimulatedShutdown {
                 .orElse(null);
     }
 
-    /** For a shard the engine chooses, by the log alone: so also a voter that has just failed. */
+    /** For a shard, JRaft chooses by log position alone, so it may pick a voter that has just failed. */
     private @Nullable PeerId furthest(SimulatedReplica leader) {
         return leader.members().voters().stream()
                 .filter(voter -> !voter.equals(leader.name))

@@ -31,11 +31,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Simulation {
 
-    /** Something must never be, and is. */
+    /** Thrown when an invariant is violated. */
     static final class Violation extends AssertionError {
         private static final long serialVersionUID = 1;
 
-        /** What has happened before, if somebody wanted to know. */
+        /** The events leading up to the violation, if they were recorded. */
         transient List<String> story = List.of();
 
         Violation(String message) {
@@ -44,10 +44,10 @@ final class Simulation {
     }
 
     /**
-     * The moment right before or after something is done to the cluster.
+     * The instant just before or after an action on the cluster.
      *
-     * @param node who does it, or to whom a person does it
-     * @param what a {@link Step}, or words for what is none
+     * @param node the node that acts, or that the operator acts on
+     * @param what a {@link Step}, or a description of any other action
      */
     record Moment(SimulatedNode node, Object what, boolean isAfter) {
         @Override
@@ -60,10 +60,9 @@ final class Simulation {
     final SimulationChecks checks = new SimulationChecks(this);
     final TwoVoterChanges changesToTwo = new TwoVoterChanges();
 
-    /** By their addresses. */
     final Map<Endpoint, SimulatedNode> nodes = new LinkedHashMap<>();
 
-    /** The kinds of steps that were done. */
+    /** The step types that have been executed. */
     final Set<Class<?>> steps = new HashSet<>();
 
     private final EventQueue events = new EventQueue();
@@ -72,19 +71,19 @@ final class Simulation {
     private int names = 100;
     private long trace;
 
-    /** Until then the network takes seconds for what it does not lose. */
+    /** Until this time, messages that are not lost take seconds to arrive. */
     long slowUntil;
 
-    /** Whether nothing goes wrong any more. */
+    /** Whether fault injection has ended. */
     boolean isCalm;
 
-    /** When a step was begun last. */
+    /** When the most recent step started. */
     long lastStep;
 
-    /** Is told which node has begun a step: that is when things go wrong. */
+    /** Notified when a node starts a step, which is when faults matter most. */
     Consumer<SimulatedNode> watcher = node -> {};
 
-    /** Is told of each {@link Moment}, and may stop any node right there. */
+    /** Notified of each {@link Moment}. It may stop any node at that point. */
     Consumer<Moment> interrupter = moment -> {};
 
     Simulation(long seed, boolean tells) {
@@ -96,7 +95,7 @@ final class Simulation {
         return events.now();
     }
 
-    /** A number below a bound, for a purpose of somebody. */
+    /** Returns a pseudo-random number below {@code bound}, derived from the seed, time, purpose and actor. */
     int random(int bound, int purpose, long who) {
         long mixed = seed * 0x9E3779B97F4A7C15L + now();
         mixed = (mixed ^ mixed >>> 30) * 0xBF58476D1CE4E5B9L + purpose;
@@ -109,12 +108,12 @@ final class Simulation {
         events.after(millis, work);
     }
 
-    /** Has time pass until something is so, or a moment has come. */
+    /** Advances simulated time to {@code until}. */
     void run(long until) {
         events.runUntil(until);
     }
 
-    /** For how many milliseconds a message is on its way; negative if it is lost. */
+    /** A message's delay in milliseconds, or a negative number if it is lost. */
     int delay(Endpoint from, Endpoint to, int purpose) {
         long who = from.hashCode() * 31L + to.hashCode();
         int usual = 1 + random(30, 10 + purpose, who);
@@ -135,7 +134,7 @@ final class Simulation {
         return new PeerId(node, names++);
     }
 
-    /** What a group begins with that was made of another one's data: the same on each of its members. */
+    /** The first entry of a child shard, which is the same on all its members. */
     SimulatedEntry founded(ChildShard made) {
         return founded.computeIfAbsent(made.group() + "/" + made.index(), unused -> {
             Configuration members = new Configuration();
@@ -151,7 +150,7 @@ final class Simulation {
         });
     }
 
-    /** Begins a cluster of some nodes, which all vote. */
+    /** Bootstraps a cluster in which all given nodes are voters. */
     void found(List<SimulatedNode> first) {
         Members members = new Members(first.stream().map(node -> node.name).toList(), List.of());
         SimulatedEntry entry = SimulatedEntry.first(1, members, new HashMap<>());
@@ -160,7 +159,7 @@ final class Simulation {
         }
     }
 
-    /** All replicas of a group that are on a disk. */
+    /** All replicas of a group that exist on some disk. */
     List<SimulatedReplica> replicas(int group) {
         return nodes.values().stream()
                 .map(node -> node.replica(group))
@@ -168,7 +167,7 @@ final class Simulation {
                 .toList();
     }
 
-    /** Who leads a group, as most of its members see it. */
+    /** A group's leader, as seen by a majority of its members. */
     @Nullable
     SimulatedReplica leader(int group) {
         return replicas(group).stream()
@@ -177,7 +176,7 @@ final class Simulation {
                 .orElse(null);
     }
 
-    /** Who votes in a group by the newest log, which counts in Raft before it is acknowledged. */
+    /** A group's voters according to the newest log. In Raft, a configuration applies before it is committed. */
     List<PeerId> newestVoters(int group) {
         SimulatedEntry newest = checks.acknowledged(group);
         for (SimulatedReplica replica : replicas(group)) {
@@ -188,7 +187,7 @@ final class Simulation {
         return newest.members.voters();
     }
 
-    /** The numbers of all groups that there are. */
+    /** The ids of all existing groups. */
     Iterable<Integer> groups() {
         TreeSet<Integer> groups = new TreeSet<>(List.of(GroupContext.HOME));
         nodes.values().forEach(node -> groups.addAll(node.shards.keySet()));
@@ -220,7 +219,7 @@ final class Simulation {
         kinds(step).forEach(steps::add);
     }
 
-    /** The kind of a step, and of those that it consists of. */
+    /** The types of a step and its substeps. */
     static Stream<Class<?>> kinds(Step step) {
         Stream<Class<?>> parts = step instanceof ShardStep.Sequence both
                 ? Stream.concat(kinds(both.first()), kinds(both.then()))
@@ -228,7 +227,7 @@ final class Simulation {
         return Stream.concat(Stream.of(step.getClass()), parts);
     }
 
-    /** All kinds of steps that a controller takes: {@link ShardStep.Wait} stays among the planners. */
+    /** All step types that a controller executes. {@link ShardStep.Wait} is internal to the planners. */
     static Set<Class<?>> allKinds() {
         return Stream.of(Step.class.getPermittedSubclasses())
                 .flatMap(kind -> Stream.of(kind.getPermittedSubclasses()))
@@ -236,7 +235,7 @@ final class Simulation {
                 .collect(Collectors.toSet());
     }
 
-    /** What tells one run from another. */
+    /** A fingerprint of the run. */
     long trace() {
         return trace;
     }
@@ -248,7 +247,7 @@ final class Simulation {
         }
     }
 
-    /** What has happened, if somebody wanted to know. */
+    /** The event history, if it was recorded. */
     List<String> story() {
         return story == null ? List.of() : story;
     }

@@ -22,32 +22,32 @@ import org.jspecify.annotations.Nullable;
 /** The safety invariants of a {@link Simulation}, checked after every event that could violate them. */
 final class SimulationChecks {
 
-    /** What nodes know of each other may be so old when a step takes effect: who was lost later is nobody's fault. */
+    /** How stale a node's view may be when a step takes effect. A step is not blamed for more recent failures. */
     private static final int MAX_STALENESS_MILLIS = 20_000;
 
     private final Simulation simulation;
 
-    /** The last entry of each group that was acknowledged. */
+    /** The last acknowledged entry of each group. */
     private final Map<Integer, SimulatedEntry> acknowledged = new TreeMap<>();
 
-    /** The groups that are to be made, and the one of whose data. */
+    /** Maps each pending child shard to its parent. */
     private final Map<Integer, Integer> parents = new HashMap<>();
 
     private final Map<Integer, Long> bytes = new HashMap<>();
 
-    /** Nodes that were removed, or without which the cluster has gone on. */
+    /** Nodes that were removed or abandoned by a quorum recovery. */
     private final Set<PeerId> gone = new HashSet<>();
 
-    /** Those of them without which the cluster has gone on. */
+    /** The subset abandoned by a quorum recovery. */
     private final Set<PeerId> lost = new HashSet<>();
 
-    /** So many shards somebody was promised. */
+    /** The number of shards promised to the operator. */
     private int wantedShards;
 
-    /** The region that somebody was told is the primary one; null if that may have changed since. */
+    /** The primary region confirmed to the operator, or null if it may have changed since. */
     private @Nullable String primary;
 
-    /** How often the cluster has gone on without nodes: from then on, data may be lost that they had. */
+    /** The number of quorum recoveries. After one, the data of abandoned nodes may be lost. */
     private long epoch;
 
     SimulationChecks(Simulation simulation) {
@@ -63,7 +63,7 @@ final class SimulationChecks {
         return acknowledged.get(group);
     }
 
-    /** The groups that have acknowledged something. */
+    /** The groups that have acknowledged an entry. */
     Set<Integer> groups() {
         return acknowledged.keySet();
     }
@@ -80,7 +80,7 @@ final class SimulationChecks {
         return replica.node.epochs.number() < epoch;
     }
 
-    /** A replica leads from now on. */
+    /** Called when a replica becomes leader. */
     void elected(SimulatedReplica leader) {
         SimulatedEntry last = acknowledged.get(leader.group);
         if (last != null && !isOld(leader) && !leader.last.has(last)) {
@@ -88,14 +88,14 @@ final class SimulationChecks {
         }
     }
 
-    /** A replica takes the log of its leader. */
+    /** Called when a replica adopts its leader's log. */
     void replaces(SimulatedReplica replica, SimulatedReplica leader) {
         if (replica.applied != null && !leader.last.has(replica.applied) && epoch == 0) {
             fail(replica.name + " of group " + replica.group + " has applied what its leader does not have");
         }
     }
 
-    /** A majority has the log of a leader. */
+    /** Called when a majority has the leader's log. */
     void committed(SimulatedReplica leader) {
         if (isOld(leader)) {
             return;
@@ -104,7 +104,7 @@ final class SimulationChecks {
         SimulatedEntry now = leader.applied;
         SimulatedEntry before = acknowledged.get(group);
         if (before == now) {
-            return; // Most of what a leader sends is no entry.
+            return; // Most leader messages carry no new entry.
         }
         if (before != null && !now.has(before)) {
             fail("group " + group + " has lost what was acknowledged");
@@ -130,17 +130,17 @@ final class SimulationChecks {
         now.records.offspring().forEach(made -> parents.putIfAbsent(made.group(), group));
     }
 
-    /** A replica was made of the data of another group. */
+    /** Called when a replica is created from its parent's data. */
     void made(SimulatedReplica replica, ChildShard offspring) {
         if (replica.last != null && !isOld(replica)) {
             acknowledged.putIfAbsent(offspring.group(), replica.last);
         }
     }
 
-    /** Each slot belongs to one shard: one that has it, or one that is to be made of its parent's data. */
+    /** Checks that each slot belongs to exactly one shard, either an existing one or a pending child. */
     private void checkSlots() {
         if (epoch > 0) {
-            return; // A shard may have forgotten that it was divided, until it is told again.
+            return; // After a recovery, a shard may have lost its split until the step is repeated.
         }
         List<Slots> owned = new ArrayList<>();
         acknowledged.forEach((group, entry) -> {
@@ -171,17 +171,17 @@ final class SimulationChecks {
         }
     }
 
-    /** Somebody was told that there will be so many shards. */
+    /** Records that a request for this many shards was acknowledged. */
     void promised(int shards) {
         wantedShards = Math.max(wantedShards, shards);
     }
 
-    /** Somebody was told which region is the primary one, or null: he wants another one. */
+    /** Records the acknowledged primary region, or null while a change is being requested. */
     void promised(@Nullable String region) {
         primary = region;
     }
 
-    /** The region that is to be the primary one; null if nobody knows. */
+    /** The expected primary region, or null if it is unknown. */
     @Nullable
     String primary() {
         return epoch == 0 ? primary : null;
@@ -199,7 +199,7 @@ final class SimulationChecks {
         }
         if (now.members.all().stream()
                 .noneMatch(node -> now.records.regions().of(node).equals(primary))) {
-            primary = null; // Nobody is left there.
+            primary = null; // No node is left in that region.
         }
         for (PeerId member : now.members.all()) {
             SimulatedNode node = simulation.nodes.get(member.getEndpoint());
@@ -219,24 +219,24 @@ final class SimulationChecks {
         }
     }
 
-    /** The cluster goes on without some nodes, because somebody wants it. */
+    /** Called when the operator recovers the cluster without these nodes. */
     void lost(List<PeerId> nodes) {
         epoch++;
         lost.addAll(nodes);
         gone.addAll(nodes);
     }
 
-    /** A group goes on with what one replica has. */
+    /** Called when a group is recovered from a single replica. */
     void goesOnAlone(SimulatedReplica left) {
         SimulatedEntry last = acknowledged.get(left.group);
         if (last != null && last.members.voters().equals(List.of(left.name))) {
-            return; // It was told twice.
+            return; // A duplicate request.
         }
         if (left.group != GroupContext.HOME && last != null && isAlive(left.group) && !isOneOfTwo(left, last)) {
             fail("group " + left.group + " goes on with one replica, though most of them are left");
         }
         acknowledged.put(left.group, left.last);
-        // What was made of its data is made again, if only the lost nodes have it.
+        // Its child shards are recreated if only the lost nodes have them.
         parents.forEach((group, parent) -> {
             if (parent == left.group
                     && simulation.replicas(group).stream()
@@ -246,7 +246,7 @@ final class SimulationChecks {
         });
     }
 
-    /** Whether a replica has all that was acknowledged, and behind it a change to two voters, of which one is lost. */
+    /** Whether a replica has all acknowledged entries, followed by a change to two voters of which one is lost. */
     private boolean isOneOfTwo(SimulatedReplica left, SimulatedEntry last) {
         List<PeerId> voters = left.last.members.voters();
         return left.last.has(last)
@@ -254,7 +254,7 @@ final class SimulationChecks {
                 && voters.stream().anyMatch(voter -> isGone(voter.getEndpoint()));
     }
 
-    /** Does something that may cost a group its data. */
+    /** Runs a change and checks that it costs no group its data. */
     void around(String what, Runnable change) {
         List<Integer> alive =
                 acknowledged.keySet().stream().filter(this::isAlive).toList();
@@ -285,7 +285,7 @@ final class SimulationChecks {
         return there == null || !there.name.equals(name) || there.stopped || isGone(name.getEndpoint()) ? null : there;
     }
 
-    /** Whether most of those who vote in a group have data, and one has all that was acknowledged. */
+    /** Whether a majority of a group's voters have data, and one has all acknowledged entries. */
     boolean isAlive(int group) {
         SimulatedEntry last = acknowledged.get(group);
         List<PeerId> voters = last.members.voters();
@@ -299,7 +299,7 @@ final class SimulationChecks {
         return hasAll && 2 * having > voters.size();
     }
 
-    /** Whether a replica may still be made of its parent's data, and its node hears of it. */
+    /** Whether a replica can still be created from its parent's data, and its node will learn that it must. */
     private boolean mayBeMade(PeerId voter, int group) {
         Integer parent = parents.get(group);
         SimulatedReplica from =
@@ -312,7 +312,7 @@ final class SimulationChecks {
                         || from.applied.records.offspring().stream().anyMatch(made -> made.group() == group));
     }
 
-    /** Whether all groups have their data without what a node has, of one group or of all. */
+    /** Whether all groups keep their data if a node loses its replica of one group, or all its replicas. */
     boolean survives(SimulatedNode node, int group) {
         Set<PeerId> before = Set.copyOf(gone);
         List<Integer> alive =
@@ -330,7 +330,7 @@ final class SimulationChecks {
         return all;
     }
 
-    /** Whether a change of the members that is under way, or was given up, needs nobody who is lost. */
+    /** Whether no pending or abandoned membership change depends on a lost node. */
     private boolean areLeft(int group) {
         return simulation.replicas(group).stream()
                 .filter(replica -> replica.last != null && replica(replica.name, group) != null)
@@ -342,7 +342,7 @@ final class SimulationChecks {
                         > voters.size());
     }
 
-    /** Whether some of the data of all groups is on other nodes than these. */
+    /** Whether every group has some data outside these nodes. */
     boolean isLeftWithout(List<SimulatedNode> nodes) {
         return acknowledged.keySet().stream().allMatch(group -> simulation.replicas(group).stream()
                 .anyMatch(replica -> replica.last != null
@@ -365,7 +365,7 @@ final class SimulationChecks {
         return 2 * voters.stream().filter(voter -> mayBeMade(voter, group)).count() > voters.size();
     }
 
-    /** A leader changes who is in its group: those who are left must be enough to go on. */
+    /** Called on a membership change. The remaining voters must be able to make progress. */
     void changes(SimulatedReplica leader, Members next) {
         if (isOld(leader)) {
             return;
@@ -375,13 +375,13 @@ final class SimulationChecks {
         if (answering(leader, before, before) && !answering(leader, after, after)) {
             fail("group " + leader.group + " of " + before + " has to wait for who was lost, as " + after);
         }
-        // Two need each other, and there is no other way from one to three.
+        // Two voters depend on each other, but there is no other way from one to three.
         if (before.size() > 1 && answering(leader, before, before) && !answering(leader, before, after)) {
             fail("group " + leader.group + " of " + before + " needs who has just come, as " + after);
         }
     }
 
-    /** Whether those of some who may answer are a majority of the voters. */
+    /** Whether the possibly reachable nodes among {@code some} form a majority of the voters. */
     private boolean answering(SimulatedReplica leader, List<PeerId> some, List<PeerId> voters) {
         long count = voters.stream()
                 .filter(voter -> some.contains(voter) && mayAnswer(leader, voter))

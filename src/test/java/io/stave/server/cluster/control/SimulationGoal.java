@@ -18,9 +18,9 @@ final class SimulationGoal {
     private SimulationGoal() {}
 
     /**
-     * Says what is not so yet; empty if all is.
+     * Describes the first unmet goal, or returns an empty string.
      *
-     * @param unwanted nodes that are to leave
+     * @param unwanted the nodes that are to be removed
      */
     static String missing(Simulation simulation, Set<SimulatedNode> unwanted) {
         SimulatedReplica leader = simulation.leader(GroupContext.HOME);
@@ -65,7 +65,7 @@ final class SimulationGoal {
 
     private static String missing(Simulation simulation, ShardMap map, Members nodes, Regions regions) {
         if (nodes.voters().stream().allMatch(node -> map.leaving().contains(node.toString()))) {
-            return ""; // They wait for another node, and so do the shards.
+            return ""; // They are waiting for another node, and so are the shards.
         }
         if (map.shards().size() < map.wanted() || !map.leaving().isEmpty()) {
             return "there are too few shards, or nodes that are to leave: " + map;

@@ -21,22 +21,22 @@ import org.jspecify.annotations.Nullable;
 /** The faults and operator requests of one {@link Simulation} run. */
 record SimulationSchedule(long seed, List<Event> events) {
 
-    /** After so many virtual seconds without faults all is as it was wished, and the controller has nothing to do. */
+    /** After this many fault-free virtual seconds, the goal state must be reached and the controller idle. */
     static final int SECONDS_TO_SETTLE = 900;
 
-    /** A controller that has taken no step for so long has nothing to do. */
+    /** A controller counts as idle after this long without a step. */
     static final int SECONDS_IDLE = 10;
 
     private static final int FIRST_FAULT_MILLIS = 3_000;
     private static final int FAULTS_MILLIS = 120_000;
     private static final int STRIKE_MILLIS = 30_000;
 
-    /** A wish may take effect so long after somebody had it. */
+    /** The maximum delay before an operator request takes effect. */
     private static final int LATE_MILLIS = 60_000;
 
     private static final List<String> REGIONS = List.of("us", "eu");
 
-    /** What can happen. */
+    /** The event types. */
     enum Kind {
         KILL,
         PAUSE,
@@ -55,15 +55,15 @@ record SimulationSchedule(long seed, List<Event> events) {
         UPGRADE,
         WRITE_MUCH,
         GROW,
-        /** For some time something happens whenever a step is taken. */
+        /** For a while, injects events whenever a step starts. */
         STRIKE
     }
 
     /**
-     * Something that happens.
+     * A scheduled event.
      *
-     * @param who chooses a node, or something else
-     * @param millis how long it lasts, if it ends by itself
+     * @param who selects a node or another target
+     * @param millis the duration, if the event ends by itself
      */
     record Event(long time, Kind kind, int who, int millis) {
         @Override
@@ -72,12 +72,12 @@ record SimulationSchedule(long seed, List<Event> events) {
         }
     }
 
-    /** Draws one. */
+    /** Generates a random schedule. */
     static SimulationSchedule of(long seed) {
         Random random = new Random(seed);
         List<Event> events = new ArrayList<>();
         int count = 1 + random.nextInt(20);
-        // Some schedules have a few kinds alone, which then meet more often.
+        // Some schedules use only a few event types, so that these coincide more often.
         List<Kind> kinds = new ArrayList<>(List.of(Kind.values()));
         if (random.nextBoolean()) {
             Collections.shuffle(kinds, random);
@@ -98,7 +98,7 @@ record SimulationSchedule(long seed, List<Event> events) {
         return new SimulationSchedule(seed, events);
     }
 
-    /** Lets it happen; fails if the cluster does something that must never be, or does not come to rest. */
+    /** Runs the schedule. Fails if the cluster violates an invariant or does not converge. */
     Simulation run(boolean tells) {
         Simulation simulation = new Simulation(seed, tells);
         try {
@@ -119,22 +119,21 @@ record SimulationSchedule(long seed, List<Event> events) {
         }
     }
 
-    /** The same with nothing that its failure does not need. */
+    /** Shrinks the schedule to the events needed for its failure. */
     SimulationSchedule shortened() {
         return new SimulationSchedule(
                 seed, Shrinker.shrink(events, fewer -> new SimulationSchedule(seed, fewer).failure() != null));
     }
 
-    /** One run. */
     private final class Run {
         private final Simulation simulation;
         private final Random random = new Random(seed + 1);
         private final List<SimulatedNode> nodes = new ArrayList<>();
 
-        /** The nodes that are not to be members any more, as long as they are. */
+        /** The nodes that are to be removed but are still members. */
         private final Set<SimulatedNode> unwanted = new HashSet<>();
 
-        /** Nodes that stay down until the others have gone on without them. */
+        /** Nodes that stay down until the cluster has recovered without them. */
         private final Set<SimulatedNode> lost = new HashSet<>();
 
         private int writes = 3;
@@ -149,7 +148,7 @@ record SimulationSchedule(long seed, List<Event> events) {
             int count = 1 + random.nextInt(5);
             boolean hasRegions = random.nextInt(3) == 0;
             boolean hasZones = random.nextInt(4) == 0;
-            int old = random.nextInt(4) == 0 ? 1 + Math.floorMod(seed, count) : 0; // An upgrade may have begun.
+            int old = random.nextInt(4) == 0 ? 1 + Math.floorMod(seed, count) : 0; // An upgrade may be in progress.
             for (int i = 0; i < count; i++) {
                 SimulatedNode node = newNode(hasRegions, hasZones);
                 node.forms = i < old ? FeatureVersions.FIRST : FeatureVersions.LATEST;
@@ -182,7 +181,7 @@ record SimulationSchedule(long seed, List<Event> events) {
             return node;
         }
 
-        /** It has the same release, which may be one that the cluster is about to leave behind. */
+        /** The new node runs the same release, which the cluster may be about to stop supporting. */
         private SimulatedNode newNodeLike(SimulatedNode other) {
             SimulatedNode node = newNode(!other.region.isEmpty(), !other.zone.isEmpty());
             node.forms = other.forms;
@@ -276,7 +275,7 @@ record SimulationSchedule(long seed, List<Event> events) {
                 case MAKE_PRIMARY -> {
                     String region = REGIONS.get(event.who % 2);
                     simulation.checks.promised((String) null);
-                    boolean isAlone = simulation.now() > wished; // or another wish may still come later
+                    boolean isAlone = simulation.now() > wished; // otherwise an earlier request may still take effect
                     wished = simulation.now() + LATE_MILLIS;
                     repeat(
                             controller -> controller.makePrimary(region).thenApply(done -> {
@@ -314,7 +313,7 @@ record SimulationSchedule(long seed, List<Event> events) {
                     10);
         }
 
-        /** A node has begun a step, and something happens to it or another one right then, or somebody wants more. */
+        /** When a node starts a step, injects a fault into it or another node, or a further operator request. */
         private void strike(SimulatedNode taker) {
             int who = simulation.random(100, 6, taker.number);
             if (simulation.isCalm || simulation.now() > strikeUntil || who % 3 > 0) {
@@ -339,7 +338,7 @@ record SimulationSchedule(long seed, List<Event> events) {
             });
         }
 
-        /** Whether no data is lost with a disk: not while there are just being fewer of them. */
+        /** Whether losing a disk loses no data. False while the number of replicas is being reduced. */
         private boolean survives(SimulatedNode node, int group) {
             SimulatedEntry home = simulation.checks.acknowledged(GroupContext.HOME);
             return lost.isEmpty()
@@ -354,14 +353,14 @@ record SimulationSchedule(long seed, List<Event> events) {
             }
         }
 
-        /** Who is in the cluster, beside one. */
+        /** All members except one. */
         private List<PeerId> others(@Nullable SimulatedNode one) {
             return simulation.checks.acknowledged(GroupContext.HOME).members.all().stream()
                     .filter(member -> one == null || !member.getEndpoint().equals(one.endpoint))
                     .collect(Collectors.toList());
         }
 
-        /** Somebody asks one node after the other until it is done, or he has no patience any more. */
+        /** Retries an operator request on random nodes until it succeeds or the attempts are used up. */
         private void repeat(Function<SimulatedController, CompletableFuture<?>> wish, int times) {
             SimulatedNode node = nodes.get(random.nextInt(nodes.size()));
             if (node.isRunning() && node.home.applied != null) {
@@ -389,13 +388,13 @@ record SimulationSchedule(long seed, List<Event> events) {
             repeat(
                     controller -> controller.remove(node.endpoint).whenComplete((done, failure) -> {
                         if (failure != null && simulation.isCalm && !node.state.isOut()) {
-                            unwanted.remove(node); // It is needed, and nobody insists.
+                            unwanted.remove(node); // The node is still needed, and the operator does not retry.
                         }
                     }),
                     0);
         }
 
-        /** Most of those who vote are lost, and somebody has the others go on. */
+        /** Loses a majority of the voters and starts a quorum recovery. */
         private void loseMost() {
             List<PeerId> voters =
                     simulation.checks.acknowledged(GroupContext.HOME).members.voters();
@@ -412,7 +411,7 @@ record SimulationSchedule(long seed, List<Event> events) {
             }
         }
 
-        /** Who has begun with that repeats it until it is done; only then the others come back. */
+        /** Retries the recovery until it succeeds. Only then do the lost nodes return. */
         private void recover() {
             if (simulation.leader(GroupContext.HOME) != null) {
                 lost.clear();

@@ -17,7 +17,7 @@ class SimulationTest {
 
     private static final long SEED = Long.getLong("stave.simulation.seed", 0);
 
-    /** One schedule alone where its seed is given. */
+    /** Runs a single schedule if a seed is given. */
     private static final int RUNS = Integer.getInteger(
             "stave.simulation.runs",
             System.getProperty("stave.simulation.seed") == null ? TestDepth.of(500, 1_000, 1_000_000) : 1);
@@ -45,7 +45,7 @@ class SimulationTest {
                 + "\n\nWhat happens then:\n" + story;
     }
 
-    /** A new kind of step has to be met too: if no schedule needs it, {@link SimulationSchedule} lacks an event. */
+    /** Every step type must be exercised. If one is not, {@link SimulationSchedule} lacks an event. */
     @Test
     void clusterConvergesWithoutDataLossUsingEveryStep() {
         Set<Class<?>> taken = new HashSet<>();

@@ -20,7 +20,7 @@ final class TwoVoterChanges {
         return before.size() == 3 && after.size() == 2;
     }
 
-    /** A leader gives the engine a change to these two voters, and cannot take it back. */
+    /** Records that a leader has irrevocably submitted a change to these two voters to JRaft. */
     void begun(SimulatedReplica leader, List<PeerId> voters) {
         leader.node.simulation.tell(leader.node, "changes group " + leader.group + " to the two voters " + voters);
         Change change = new Change(leader.group, voters);
@@ -31,7 +31,7 @@ final class TwoVoterChanges {
         }
     }
 
-    /** Whether a group may wait for one of these voters. */
+    /** Whether a group is allowed to stall on one of these voters. */
     boolean excuses(int group, List<PeerId> voters) {
         return begunWithBoth.contains(new Change(group, voters));
     }

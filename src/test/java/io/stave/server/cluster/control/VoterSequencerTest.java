@@ -39,7 +39,7 @@ class VoterSequencerTest {
         void check(List<PeerId> voters, List<PeerId> wanted, List<PeerId> lost);
     }
 
-    /** All in which the group answers. */
+    /** Runs all cases in which the group has a reachable majority. */
     private static void forAll(Case one) {
         for (int voters = 1; voters < 1 << NODES; voters++) {
             for (int wanted = 1; wanted < 1 << NODES; wanted++) {
@@ -110,7 +110,7 @@ class VoterSequencerTest {
         assertEquals(new VoterChange(ALL.get(3), true), VoterSequencer.next(of(0b0011), of(0b1011), lost, of(0b1000)));
     }
 
-    /** Else the loss of another one would stop the group, though it had three to lose one of. */
+    /** Otherwise one more failure would stop a group that should tolerate one of three. */
     @Test
     void voterStaysWhileItsReplacementMayReturn() {
         assertNull(VoterSequencer.next(of(0b0111), of(0b1110), of(0b1000), of(0b0110)));
@@ -120,7 +120,7 @@ class VoterSequencerTest {
                 "is back");
     }
 
-    /** The group still decides, so one of them does answer: but which? */
+    /** The group still commits, so one of them must be alive, but it is unknown which. */
     @Test
     void noVoterLeavesWhileAMajorityAppearsLost() {
         assertNull(VoterSequencer.next(of(0b0111), of(0b1000), of(0b0011), of(0b1000)));

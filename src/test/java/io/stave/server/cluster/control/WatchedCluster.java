@@ -29,7 +29,7 @@ final class WatchedCluster implements ClusterOperations {
         this.step = step;
     }
 
-    /** Has a node do one action. If the node is killed or paused at one of the moments, it gets no further. */
+    /** Runs one action on a node. A kill or pause at one of its moments stops it there. */
     static <T> CompletableFuture<T> act(
             SimulatedNode node, Object what, boolean isFirst, Supplier<CompletableFuture<T>> action) {
         if (isFirst) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Tests what a leader submits to JRaft, and how it responds when an entry is delayed. */
 class AppenderTest extends TestLeader {
 
-    /** A lock for a minute. */
+    /** A lock with a TTL of one minute. */
     private static final Transaction LOCK = Transaction.of(
             new Put(KEY, new byte[1], null, Command.in(TimeUnit.MINUTES.toMillis(1)), Condition.ABSENT, false));
 
@@ -30,7 +30,7 @@ class AppenderTest extends TestLeader {
         return answer;
     }
 
-    /** The next leader may have given it to somebody else by now. */
+    /** The next leader may have granted the lock to another client by now. */
     @Test
     void lateLockResponseRequiresContinuedLeadership() {
         assertTrue(answerAfter(9).join().get().applied());
@@ -39,7 +39,7 @@ class AppenderTest extends TestLeader {
         assertTrue(answerAfter(9).join().failedWith(Reason.OUTCOME_UNKNOWN));
     }
 
-    /** Its sender has taken the write itself, or told his client that nothing was done. */
+    /** Its sender has accepted the write as a hand-off, or told its client that it was not executed. */
     @Test
     void entryPastItsDeadlineIsNotAppended() {
         byte[] entry = TransactionCodec.encode(LOCK);

@@ -34,7 +34,7 @@ class ClusterClockTest {
         assertEquals(NOW + 5, clock.millis());
         assertEquals(DAY - 5, clock.ahead(SELF));
 
-        nanos += 7_000_000; // and then the other two are down, and this clock jumps
+        nanos += 7_000_000; // then the other two nodes go down and this clock jumps
         wall -= 10 * DAY;
         clock.update(SELF, all);
         assertEquals(NOW + 7, clock.millis());

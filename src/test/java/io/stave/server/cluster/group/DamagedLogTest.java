@@ -110,7 +110,7 @@ class DamagedLogTest {
         store.close();
     }
 
-    /** With the lock of a follower kept, the leader could neither step down nor be stopped. */
+    /** With a follower's lock leaked, the leader could neither step down nor shut down. */
     @Test
     void replicatorLeaksNoLockAndReportsNoTerm() {
         ThreadId follower = Replicator.start(leader(), new RaftOptions());
@@ -124,14 +124,14 @@ class DamagedLogTest {
         }
     }
 
-    /** Else two nodes with the same entry damaged would agree on it. */
+    /** Otherwise two nodes with the same corrupt entry would agree on it. */
     @Test
     void otherReadersOfTheEntryGetAnException() {
         assertThrows(LogEntryCorruptedException.class, () -> engine.getTerm(1));
         assertThrows(LogEntryCorruptedException.class, () -> engine.getEntry(1));
     }
 
-    /** A replica that knows of damage stops if the others are enough; a follower then gets the entry from these. */
+    /** A damaged replica stops if its peers suffice; a follower then gets the entry from them. */
     @Test
     void corruptionIsReportedToTheOwningShard(@TempDir Path root) throws Exception {
         PeerId self = new PeerId("127.0.0.1", 1);
@@ -164,7 +164,7 @@ class DamagedLogTest {
                 () -> {});
     }
 
-    /** One whose timers never fire, and whose requests are only noted. */
+    /** A leader whose timers never fire and whose requests are only recorded. */
     private ReplicatorOptions leader() {
         PeerId self = new PeerId("127.0.0.1", 1);
         ReplicatorOptions options = new ReplicatorOptions();

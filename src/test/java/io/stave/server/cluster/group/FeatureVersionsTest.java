@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class FeatureVersionsTest {
 
-    /** A leader of that release would else take all for nodes that know more than itself. */
+    /** Otherwise a leader of that release would treat all nodes as newer than itself. */
     @Test
     void firstReleaseIsSentNoVersionNewerThanItsOwn() {
         Struct said = FeatureVersions.encode(FeatureVersions.LATEST);

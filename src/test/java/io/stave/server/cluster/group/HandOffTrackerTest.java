@@ -29,7 +29,7 @@ class HandOffTrackerTest {
         return TimeUnit.SECONDS.toNanos(seconds);
     }
 
-    /** Lets a minute pass, in which all others say that they take none. */
+    /** Advances one minute, during which all peers report that they accept no hand-offs. */
     private void calmMinute(HandOffTracker watch) {
         for (int i = 0; i < 60; i++) {
             seconds++;

@@ -108,7 +108,7 @@ class JRaftInternalsTest {
         assertEquals(State.STATE_FOLLOWER, node.getNodeState());
     }
 
-    /** Asks through a listener, as another node does. */
+    /** Sends the request through a server socket, as a peer would. */
     private boolean grantsPreVote(NodeImpl voter, long lastIndex) throws Exception {
         RequestVoteRequest request = RequestVoteRequest.newBuilder()
                 .setGroupId(voter.getGroupId())
@@ -127,7 +127,7 @@ class JRaftInternalsTest {
         try {
             CompletableFuture<Message> reply = new CompletableFuture<>();
             TestNodes.until(
-                    () -> { // again if a stall has outlasted a time limit of the connection
+                    () -> { // retry if a stall outlasts a connection timeout
                         CompletableFuture<Boolean> answered = new CompletableFuture<>();
                         network.call(
                                 at,

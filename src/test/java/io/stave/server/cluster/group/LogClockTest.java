@@ -33,7 +33,7 @@ class LogClockTest {
         assertNull(clock.begin());
     }
 
-    /** The node was alone for a while, and went by its own clock. */
+    /** The node was isolated for a while and used its own clock. */
     @Test
     void newLeaderDiscardsAWrongWallClockTime() {
         clock.applied(1_000);
@@ -44,7 +44,7 @@ class LogClockTest {
         assertEquals(2_000, begin().entryTime());
     }
 
-    /** Else a write that a node took alone meanwhile would look newer than the next one. */
+    /** Otherwise a hand-off accepted in the meantime would look newer than the next write. */
     @Test
     void logInStepWithTheWallClockDoesNotPauseForAWrite() {
         clock.becomeLeader(1_000);
@@ -81,7 +81,7 @@ class LogClockTest {
     @Test
     void nodeStartedLongBeforeTheLeaderExpiresNothingEarly() {
         clock.applied(1_000);
-        now += 30_000; // in which the time of the log stands still
+        now += 30_000; // log time stands still meanwhile
         clock.applied(1_002);
         long expiry = 1_002 + LogClock.SLACK_MILLIS + 1_000;
         now += 1_000;
@@ -90,7 +90,7 @@ class LogClockTest {
         assertTrue(clock.safeEntryTime() >= expiry);
     }
 
-    /** Or a lock would be over before its time in a cluster with little to do. */
+    /** Otherwise a lock would expire early in a mostly idle cluster. */
     @Test
     void timePausesForAPendingWriteEvenIfUnobserved() {
         clock.becomeLeader(1_000);
@@ -126,12 +126,12 @@ class LogClockTest {
         assertEquals(63_000, clock.millis(), "who leads listens to nobody");
     }
 
-    /** The leader has stopped its time for a write, and this node has heard of it before. */
+    /** The old leader paused log time for a write after this node last received its time. */
     @Test
     void newLeaderDoesNotExpireDelayedWritesEarly() {
         clock.onLeaderTime(1_000);
         now += 900;
-        clock.applied(1_000 - LogClock.SLACK_MILLIS); // acknowledged when its time was up to the slack later
+        clock.applied(1_000 - LogClock.SLACK_MILLIS); // acknowledged up to the slack after its timestamp
         now += 100;
         clock.becomeLeader(0);
         assertEquals(1_000 + LogClock.WAIT_MILLIS + 100, clock.millis());

@@ -131,7 +131,7 @@ class RaftLogTest {
             model.tailMap(last, false).clear();
             if (step % 50 == 0) {
                 check(model, first, last, log);
-                // One entry of the other group, and the bounds and changes of both.
+                // One entry of the other group, plus the bounds and configuration changes of both.
                 long others = store.stats().keys() - model.size();
                 assertTrue(others <= 5, others + " keys that are no entry");
             }
@@ -163,7 +163,7 @@ class RaftLogTest {
         assertEquals(0, log.appendEntries(List.of(entry(1, 1, new Random(1)))), "a closed store");
     }
 
-    /** Or a power cut would take from a majority what it has confirmed. */
+    /** Otherwise a power loss could erase entries that a majority has acknowledged. */
     @Test
     void entriesAreSyncedBeforeAppendReturns() {
         WatchedFileSystem files = new WatchedFileSystem();
@@ -178,7 +178,7 @@ class RaftLogTest {
         }
     }
 
-    /** Who wants that was elected by nodes that have forgotten it. */
+    /** A leader that tries this was elected by nodes that have lost those entries. */
     @Test
     void appliedEntriesCannotBeOverwritten() {
         try (Stave store = open()) {

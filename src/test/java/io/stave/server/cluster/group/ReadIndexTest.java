@@ -59,7 +59,7 @@ class ReadIndexTest {
         assertEquals(List.of(1, 2, 3, 4, -5, 6), done);
     }
 
-    /** Or all reads behind it would wait for ever. */
+    /** Otherwise all later reads would wait forever. */
     @Test
     void outOfMemoryDoesNotBlockTheNextRequest() {
         isShortOfMemory = true;

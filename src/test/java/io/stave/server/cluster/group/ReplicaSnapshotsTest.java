@@ -54,7 +54,7 @@ class ReplicaSnapshotsTest {
     private ReplicaSnapshots there;
     private ReplicaSnapshots here;
 
-    /** How many bytes were sent, and how many more will be until the other node is lost. */
+    /** The bytes sent so far, and how many more will be sent before the peer fails. */
     private final AtomicLong sent = new AtomicLong();
 
     private final AtomicLong more = new AtomicLong(Long.MAX_VALUE);
@@ -103,7 +103,7 @@ class ReplicaSnapshotsTest {
         } else {
             closure.run(new Status(RaftError.EINTERNAL, "lost"));
         }
-        return null; // Nobody waits for a future.
+        return null; // No caller waits for the future.
     }
 
     private boolean transfer() throws Exception {
@@ -212,7 +212,7 @@ class ReplicaSnapshotsTest {
         assertNotNull(here.open());
     }
 
-    /** Whoever sends it says what the files are called. */
+    /** The sender controls the file names. */
     @Test
     void snapshotCannotWriteOutsideItsDirectory() throws Exception {
         File outside = File.newBuilder()

@@ -36,7 +36,7 @@ class ReplicaStateMachineTest {
     private Replica replica;
     private ReplicaStateMachine machine;
 
-    /** How many entries the engine is to take for not applied. */
+    /** The number of entries that JRaft was told to treat as not applied. */
     private long rolledBack;
 
     @BeforeEach
@@ -53,7 +53,7 @@ class ReplicaStateMachineTest {
         replica.close();
     }
 
-    /** Brings entries from the first on, which the same proposal waits for. */
+    /** Applies entries starting at the first index, all with the same waiting proposal. */
     private void apply(byte[]... entries) {
         int[] next = {0};
         machine.onApply((Iterator) Proxy.newProxyInstance(
@@ -81,7 +81,7 @@ class ReplicaStateMachineTest {
         assertEquals(List.of(1L), applied);
     }
 
-    /** Others can, and would have what this one lacks. */
+    /** Other replicas can apply it, so skipping it would make them diverge. */
     @Test
     void replicaStopsAtAnEntryItCannotApply() {
         apply(PUT, new byte[] {99});

@@ -16,12 +16,12 @@ import java.util.concurrent.atomic.AtomicLong;
 /** A {@link RaftMember} backed by simulated Raft instead of JRaft, so without threads or files. */
 public final class SimulatedMember {
 
-    /** So few writes of a lone node have space that some are refused. */
+    /** Small enough that some hand-offs are rejected. */
     private static final long MAX_HAND_OFF_BYTES = 500;
 
     private SimulatedMember() {}
 
-    /** What all groups share on a node whose clocks are those of its machine, and whose work is done at once. */
+    /** Creates a node context that uses the host's clocks and runs tasks inline. */
     public static NodeContext node(Path root, NodeHost machine) {
         NodeContext node = new NodeContext(
                 Runnable::run,
@@ -44,26 +44,26 @@ public final class SimulatedMember {
         return node;
     }
 
-    /** What applies the entries that the engine brings. */
+    /** Creates the state machine that applies JRaft's entries. */
     public static ReplicaStateMachine machine(GroupContext context, Replica replica, NodeImpl engine) {
         context.clock().applied(replica.time());
         return new ReplicaStateMachine(context, replica, engine::getLastAppliedLogIndex);
     }
 
-    /** Has a replica go on from a snapshot. */
+    /** Installs a snapshot in a replica. */
     public static void takeOver(ReplicaStateMachine machine, LogId last, Runnable exchange) {
         machine.installSnapshot(last, exchange);
     }
 
-    /** Why a replica cannot go on; empty if it can. */
+    /** The reason a replica has failed, or an empty string. */
     public static String failure(ReplicaStateMachine machine) {
         return machine.failure();
     }
 
     /**
-     * The member itself.
+     * Creates the member.
      *
-     * @param log has nothing in it, for the engine keeps its entries itself
+     * @param log an empty store, because the simulated Raft node keeps its own entries
      */
     public static RaftMember of(
             GroupContext context, Replica replica, ReplicaStateMachine machine, NodeImpl engine, Stave log) {

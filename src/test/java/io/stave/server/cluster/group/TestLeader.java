@@ -24,7 +24,7 @@ abstract class TestLeader {
 
     static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, new byte[] {1});
 
-    /** Entries that are appended and not applied yet. */
+    /** Entries that are appended but not yet applied. */
     final Queue<Task> log = new ArrayDeque<>();
 
     long nanos;
@@ -33,7 +33,7 @@ abstract class TestLeader {
     GroupContext context;
     Appender appender;
 
-    /** An engine whose questions are answered at once, and whose writes when a test wants it. */
+    /** A fake JRaft node that answers queries immediately and completes writes when the test says so. */
     private final Node engine = (Node) Proxy.newProxyInstance(
             Node.class.getClassLoader(),
             new Class<?>[] {Node.class},

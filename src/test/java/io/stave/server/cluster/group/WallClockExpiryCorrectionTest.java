@@ -39,7 +39,7 @@ class WallClockExpiryCorrectionTest extends TestLeader {
         append(Transaction.of(new Put(ExpiryTimeBase.BEHIND, record)));
     }
 
-    /** The pass that a leader makes once after each change of the time of day. */
+    /** The correction pass that a leader runs once after each wall-clock change. */
     private void correctAll() {
         replica.correct(context.clock().millis(), WallClockExpiry.beginning())
                 .changes()
@@ -86,7 +86,7 @@ class WallClockExpiryCorrectionTest extends TestLeader {
         assertEquals(5 * HOUR, replica.get(KEY).expiry());
     }
 
-    /** This node has started with a log that was idle for long. A leader of that release would end the gap at once. */
+    /** This node started with a long-idle log. A leader of that release would close the gap at once. */
     @Test
     void entriesUseWallClockTimeWithFirstReleaseNodes() {
         context.node().forms().agreed(FeatureVersions.FIRST);

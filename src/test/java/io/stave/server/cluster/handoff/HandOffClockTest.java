@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class HandOffClockTest {
 
-    /** Up to when the node knew what was written. */
+    /** The time up to which the node had seen all writes. */
     private static final long KNOWN = 90_000;
 
     private long millis;
@@ -42,27 +42,27 @@ class HandOffClockTest {
         assertEquals(KNOWN, judged(log - 5, 97_000).since());
     }
 
-    /** The others have been without a leader for long, and what they have was written before. */
+    /** The peers have long been without a leader, so all their data is older. */
     @Test
     void handOffIsNeverOlderThanTheLastKnownEntry() {
         assertEquals(KNOWN, judged(log, KNOWN - 60_000).taken());
     }
 
-    /** Nobody led, while this node counted on. */
+    /** There was no leader, while this node's clock kept running. */
     @Test
     void handOffDuringALogPauseLosesToWritesSinceIsolation() {
         pass(60_000);
         long taken = times.now();
         assertFalse(isUnsure(taken));
         pass(1_000);
-        log -= 1_200; // which is no way back as these times have it
+        log -= 1_200; // these times must not go backwards with it
         assertEquals(taken, times.now());
         assertTrue(isUnsure(taken));
         pass(1_000);
         assertFalse(isUnsure(times.now()));
     }
 
-    /** The store gives each write of a key a time of its own. */
+    /** The store gives each write of a key a distinct time. */
     @Test
     void allHandOffsWithTheSameTimeBecomeUncertain() {
         long taken = times.now();
@@ -70,11 +70,11 @@ class HandOffClockTest {
         log -= 1_200;
         long unused = times.now();
         assertTrue(isUnsure(taken + 1));
-        times.onAccepted(taken + 2); // That took a while.
+        times.onAccepted(taken + 2); // The write was slow.
         assertTrue(isUnsure(taken + 2));
     }
 
-    /** Leaders wait a little for slow writes, each of which is too short to be seen. */
+    /** Leaders pause briefly for slow writes, and each pause is too short to detect on its own. */
     @Test
     void gradualDriftIsDetected() {
         long taken = times.now();

@@ -62,7 +62,7 @@ class PendingHandOffsTest {
     private static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, new byte[] {1});
     private static final PeerId SELF = new PeerId("127.0.0.1", 1);
 
-    /** What the leader has acknowledged, and this node has not applied. */
+    /** Entries that the leader has acknowledged but this node has not applied. */
     private final List<byte[]> missed = new ArrayList<>();
 
     private final List<Runnable> timers = new ArrayList<>();
@@ -184,7 +184,7 @@ class PendingHandOffsTest {
         assertEquals(List.of(), timers);
     }
 
-    /** Such a node may get a copy, lead the group, or apply the entry. */
+    /** Such a node may receive a copy, lead the group or apply the entry. */
     @Test
     void handOffUsesTheOldFormatWithFirstReleaseNodes() {
         node.forms().agreed(FeatureVersions.KNOWN_VERSIONS - 1);

@@ -15,7 +15,7 @@ class EpochsTest {
 
     private static final List<String> NODES = List.of("a:1:5", "b:1:5", "c:1:5");
 
-    /** With up to two epochs, in which any nodes were lost, and which were led or not. */
+    /** All histories of up to two epochs, with any set of lost nodes, with or without a leader. */
     private static final List<Epochs> ALL = all();
 
     private static List<Epochs> all() {
@@ -72,7 +72,7 @@ class EpochsTest {
         }
     }
 
-    /** Two have gone on without the others two, and one of them without the other later. */
+    /** Two nodes recovered without the other two, and later one of them recovered alone. */
     @Test
     void laterLossesDoNotChangeTheWinner() {
         Epochs fewer = Epochs.NONE.with(1, NODES.subList(0, 1)).withLeader();
@@ -83,7 +83,7 @@ class EpochsTest {
         assertFalse(later.isSupersededBy(more, false));
     }
 
-    /** Somebody has tried it on one node, which the other did not hear, and then on the other alone. */
+    /** Recovery was attempted on one node without reaching the other, and then run on the other alone. */
     @Test
     void attemptedRecoveryLosesToACompletedOne() {
         Epochs tried = Epochs.NONE.with(1, NODES.subList(2, 3));
@@ -115,7 +115,7 @@ class EpochsTest {
                 own.fromPeer(EpochInfo.decode(Fields.of("epoch", 1, "lost", List.of("c:1:5", "b:1:5")))), true));
     }
 
-    /** The first release has kept the second of two epochs alone. */
+    /** The first release recorded only the second of two epochs. */
     @Test
     void upgradedNodeAdoptsEpochsItDidNotRecord() {
         Epochs upgraded = Epochs.decode("2=b:1:5,c:1:5", 2);
@@ -127,7 +127,7 @@ class EpochsTest {
         assertTrue(lost.isSupersededBy(upgraded, false));
     }
 
-    /** It says the last one alone, and who has joined it does not know who was lost. */
+    /** An older release reports only the last epoch, and a node that joined it does not know which nodes were lost. */
     @Test
     void epochsFromOlderReleasesAreAccepted() {
         Epochs own = Epochs.NONE.with(1, NODES.subList(0, 1)).with(2, NODES).withLeader();

@@ -56,7 +56,7 @@ class NodeFileTest {
         assertEquals(frame, RpcFrame.decode(written.skipBytes(RpcFrame.LENGTH_BYTES), routed));
     }
 
-    /** Length, answer, number, type, message: the numbers of the types never change. */
+    /** Length, response flag, request id, type, message. Type ids must never change. */
     @Test
     void frameVersion1IsUnchanged() throws IOException {
         BytesValue transaction = BytesValue.getDefaultInstance();
@@ -65,7 +65,7 @@ class NodeFileTest {
         assertForm("00000006" + "00" + "00000007" + "0f", new RpcFrame(false, 7, 0, "", control), false);
     }
 
-    /** Between nodes that know it: with the time, and the length of the address and the address before the message. */
+    /** Used between nodes that support it. Adds the time and a length-prefixed address before the message. */
     @Test
     void frameVersion2IsUnchanged() throws IOException {
         assertForm(

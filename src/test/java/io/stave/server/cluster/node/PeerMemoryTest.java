@@ -38,7 +38,7 @@ class PeerMemoryTest {
         return open("a", A, new StartHistory(run, List.of(ids)), logs);
     }
 
-    /** A tells B of itself, and hears what B remembers. */
+    /** A reports its state to B and receives what B remembers about it. */
     private String meet(PeerMemory a) {
         String unused = b.receive(A, a.messageFor(B));
         return a.receive(B, b.messageFor(A));
@@ -48,7 +48,7 @@ class PeerMemoryTest {
     void nodeWithIntactStateIsAccepted() throws IOException {
         logs.put("1/" + A, new Log(5, 7));
         assertEquals("", meet(openA(1, 10L)));
-        logs.put("1/" + A, new Log(5, 5)); // A leader may replace what is not applied.
+        logs.put("1/" + A, new Log(5, 5)); // A leader may overwrite unapplied entries.
         assertEquals("", meet(openA(2, 20L, 10L)));
     }
 

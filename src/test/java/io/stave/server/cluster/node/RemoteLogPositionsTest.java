@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class RemoteLogPositionsTest {
 
-    /** A write that it takes alone would replace a lock that was given meanwhile. */
+    /** Otherwise its hand-off would overwrite a lock that was granted in the meantime. */
     @Test
     void positionsReceivedWhileCutOffAreIgnored() {
         RemoteLogPositions logs = new RemoteLogPositions();

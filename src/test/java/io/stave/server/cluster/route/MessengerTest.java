@@ -54,7 +54,7 @@ class MessengerTest {
         assertEquals("1", sent(0));
         callbacks.get(0).accept(null, new IOException("it does not answer"));
         assertEquals("2 3", sent(1));
-        callbacks.get(1).accept(BytesValue.getDefaultInstance(), null); // as a release that knows no messages
+        callbacks.get(1).accept(BytesValue.getDefaultInstance(), null); // the response of a release without pub/sub
         assertEquals(2, requests.size());
         messenger.send(message("4"));
         assertEquals("4", sent(2));

@@ -46,8 +46,8 @@ class ProcedureClientTest extends TestNodes {
         nodes.get(0).serve(ProcedureContract.PROCEDURE);
         home = nodes.get(0).shards().home();
         until(() -> nodes.get(0).health().ready());
-        // Agreeing on them is a write that listeners hear. Before it, receipts expire by the time of day, which the log
-        // is ahead of when a test has had the process stand still.
+        // Agreeing on feature versions is a write that listeners see. Until then, receipts expire by the wall clock,
+        // which log time is ahead of after a test has paused the process.
         until(() -> home.context().node().forms().has(FeatureVersions.LATEST));
     }
 
@@ -55,7 +55,7 @@ class ProcedureClientTest extends TestNodes {
         return Deadline.in(60_000, home.machine());
     }
 
-    /** Sends a call whose first answer is lost, when something else has been done with it. */
+    /** Sends a call whose first attempt is handled by {@code firstTime} and loses its response. */
     private String call(Call call, Function<List<Call>, CompletableFuture<?>> firstTime) {
         ShardHandle losing = (ShardHandle) Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {ShardHandle.class}, (proxy, method, arguments) -> {

@@ -66,7 +66,7 @@ class RemoteShardTest {
         return new RemoteShard(new ShardClient(network::call, 2), node, () -> leader, nodes, () -> 3);
     }
 
-    /** The other node would close the connection, on which everything else waits too. */
+    /** The peer would close the connection, which all other requests share. */
     @Test
     void oversizedReadsAreNotForwarded() throws IOException {
         Command read = new Command.Get(NamespacedKey.of(Namespace.DEFAULT, new byte[NamespacedKey.MAX_LENGTH]));
@@ -86,7 +86,7 @@ class RemoteShardTest {
         assertEquals(2, shard(() -> nodes).confirmed(3, 10).join());
     }
 
-    /** So a node answers that has no replica any more. */
+    /** This is how a node responds that no longer has the replica. */
     @Test
     void emptyResponseIsNotAConfirmation() throws IOException {
         leader = new PeerId("127.0.0.1", NetworkTest.freePort());
@@ -124,7 +124,7 @@ class RemoteShardTest {
                 .get(1, TimeUnit.MINUTES));
     }
 
-    /** Or the client would wait for ever. */
+    /** Otherwise the client would wait forever. */
     @Test
     void outOfMemoryWhileDecodingFailsTheRequest() {
         RemoteShard.Decoder<String> greedy = in -> {

@@ -38,7 +38,7 @@ class RenewalTest {
         return new Transaction(List.of(commands), List.of(), false, null);
     }
 
-    /** Each command has done what it says, under versions from 1 on. */
+    /** An outcome in which every command succeeded, with versions starting at 1. */
     private static Outcome done(int commands) {
         List<Result> results = new ArrayList<>();
         for (int i = 1; i <= commands; i++) {

@@ -64,7 +64,7 @@ class ShardViewTest {
         assertEquals(List.of("10.0.0.4:7380", "10.0.0.1:7380", "10.0.0.2:7380"), shard().nodes());
     }
 
-    /** Or somebody would stop another node, and most replicas would be gone. */
+    /** Otherwise an operator might stop another node and lose the majority. */
     @Test
     void nodeThatLostItsDiskIsNotCounted() {
         says(A, true, A, B, C);
@@ -87,7 +87,7 @@ class ShardViewTest {
         return view.hasLostQuorum(MAPPED, said.get(A.getEndpoint()).get(0), others);
     }
 
-    /** Else one replica would go on alone, and what the others have acknowledged be gone. */
+    /** Otherwise one replica would recover alone and lose what the others have acknowledged. */
     @Test
     void shardWaitsForNodesThatMayReturn() {
         says(A, false, A, B, C);
@@ -144,7 +144,7 @@ class ShardViewTest {
         assertFalse(GroupEpoch.isInOrAfter(1, new LogId(5, 77)));
     }
 
-    /** Else an older replica would go on alone while the leader's node does not answer. */
+    /** Otherwise a stale replica would recover alone while the leader's node is unreachable. */
     @Test
     void shardIsNotRecoveredWhileAReplicaHasALeader() {
         says(A, false, A, B);
@@ -171,7 +171,7 @@ class ShardViewTest {
         assertEquals(List.of(old), new ShardView(List.of(), List.of(), said).survivors(2));
     }
 
-    /** Else a new shard would count on it for minutes. */
+    /** Otherwise a new shard would wait for it for minutes. */
     @Test
     void damagedReplicaIsNotRecreated() {
         Part made = new Part(2, Slots.ALL, List.of(A, B), List.of(), 0, 0, 1);

@@ -20,10 +20,10 @@ public final class SimulatedShards implements ShardSource {
     private ShardMap map = ShardMap.UNSHARDED;
 
     /**
-     * Creates it.
+     * Creates a view of the shards from one node.
      *
-     * @param here this node's replica of a shard, if it has one
-     * @param elsewhere the way to the other replicas
+     * @param here returns this node's replica of a shard, if any
+     * @param elsewhere returns the client for the other replicas
      */
     public SimulatedShards(IntFunction<@Nullable LocalShard> here, IntFunction<RemoteShard> elsewhere) {
         this.here = here;
@@ -41,12 +41,12 @@ public final class SimulatedShards implements ShardSource {
                 () -> nodes.get().size());
     }
 
-    /** Looks whether a shard can be reached. To be called once a second. */
+    /** Checks whether a shard is reachable. Call once per second. */
     public static void watch(RemoteShard shard) {
         shard.tick();
     }
 
-    /** The leader of a group without a replica here has said how far its log is. */
+    /** Records the log position reported by the leader of a group that has no local replica. */
     public void heard(int number, long time, long applied) {
         NodeContext node = home().context().node();
         logs.update(
@@ -67,7 +67,7 @@ public final class SimulatedShards implements ShardSource {
         try {
             map = map.refreshed(home().member().replica());
         } catch (ServiceException e) {
-            // The store is being opened again.
+            // The store is being reopened.
         }
         return map;
     }

@@ -28,9 +28,9 @@ final class AppliedEntries implements Iterator {
     }
 
     /**
-     * Says whether the replica has applied them all.
+     * Returns whether the replica has applied all entries.
      *
-     * @param mayFail whether its disk is to blame if not
+     * @param mayFail whether a disk failure excuses it if not
      */
     boolean areApplied(boolean mayFail, String why) {
         if (!mayFail && (failure != null || hasNext())) {

@@ -42,14 +42,14 @@ import org.jspecify.annotations.Nullable;
 /** Simulated clients that use a few keys through any node and record the responses. */
 final class Clients {
 
-    /** Somebody was told that he has a lock. */
+    /** A lock that was granted to a client. */
     static final class Hold {
         final Request request;
         final NamespacedKey lock;
         final long from;
         final long until;
 
-        /** When he began to give it back. */
+        /** When the client started to release it. */
         long released = Request.NEVER;
 
         Hold(Request request, NamespacedKey lock, long from, long until) {
@@ -60,10 +60,10 @@ final class Clients {
         }
     }
 
-    /** A list of all keys, which several shards have. */
+    /** A listing of all keys, across shards. */
     record Listed(long begun, long ended, Map<NamespacedKey, Value> items) {}
 
-    /** What the keys have in braces that shards may have alone: one for each quarter of the slots. */
+    /** Hash tags that can end up in separate shards: one for each quarter of the slots. */
     private static final List<String> PARTS = IntStream.range(0, 4)
             .mapToObj(quarter -> IntStream.rangeClosed('a', 'z')
                     .mapToObj(letter -> "{" + (char) letter + "}")
@@ -76,7 +76,7 @@ final class Clients {
 
     private static final int MAX_ATTEMPTS = 4;
 
-    /** After so long a node knows the others and what time it is. */
+    /** The time a node needs to learn its peers and the current time. */
     private static final long SETTLING = TimeUnit.SECONDS.toNanos(10);
 
     private final Cluster cluster;
@@ -85,7 +85,7 @@ final class Clients {
     final List<Hold> holds = new ArrayList<>();
     final List<Listed> lists = new ArrayList<>();
 
-    /** The highest version that anybody knows of, in each part of the data. */
+    /** The highest version that any client has seen, per hash tag. */
     private final Map<String, Long> known = new HashMap<>();
 
     private final Map<NamespacedKey, Long> versions = new HashMap<>();
@@ -100,7 +100,7 @@ final class Clients {
         return NamespacedKey.of(Namespace.DEFAULT, name.getBytes(US_ASCII));
     }
 
-    /** Has one of them do something. */
+    /** Runs one random client operation. */
     void act(Random random) {
         String part = PARTS.get(random.nextInt(PARTS.size()));
         int node = random.nextInt(cluster.members.size());
@@ -151,15 +151,15 @@ final class Clients {
         };
     }
 
-    /** A condition that always holds, and says in the log whose transaction it is. */
+    /** A condition that always holds and identifies the request in the log. */
     private static Requirement mark(String part, int number) {
         return new Requirement(key(part + "#" + number), Condition.ABSENT);
     }
 
-    /** The number of the request that has brought a transaction into the log; 0 if no client has. */
+    /** The number of the request that caused a transaction, or 0 if it did not come from a client. */
     static int number(Transaction transaction) {
         Idempotency once = transaction.idempotency();
-        if (once != null && once.key()[0] > 0) { // Nodes name what they have taken otherwise.
+        if (once != null && once.key()[0] > 0) { // Hand-offs use idempotency keys of another format.
             return Integer.parseInt(new String(once.key(), US_ASCII));
         }
         for (Requirement requirement : transaction.requirements()) {
@@ -171,7 +171,7 @@ final class Clients {
         return transaction.commands().size() == 1
                         && transaction.commands().get(0) instanceof Put put
                         && !put.key().isInternal()
-                ? number(put) // A plain write, which no requirement can mark.
+                ? number(put) // A plain write, which cannot carry a marker requirement.
                 : 0;
     }
 
@@ -183,7 +183,7 @@ final class Clients {
         send(node, new Transaction(List.of(commands), List.of(mark(part, count)), true, null), count, unused -> {});
     }
 
-    /** Has something done for which it does not matter how often it is sent. */
+    /** Sends an idempotent request. */
     private void again(int node, String part, List<Command> commands, Random random) {
         again(node, commands, List.of(mark(part, count)), random);
     }
@@ -194,7 +194,7 @@ final class Clients {
         Transaction transaction = new Transaction(commands, requirements, true, name);
         int number = count;
         again(node, transaction, number, MAX_ATTEMPTS);
-        if (random.nextInt(3) == 0) { // Somebody else sends it too, at the same time or long after that.
+        if (random.nextInt(3) == 0) { // Send a duplicate, either concurrently or much later.
             long millis = random.nextBoolean() ? 0 : random.nextInt(8_000);
             world.after(
                     TimeUnit.MILLISECONDS.toNanos(millis),
@@ -210,7 +210,7 @@ final class Clients {
         });
     }
 
-    /** Writes a key at once, whoever can be reached, so many times one after the other. */
+    /** Writes a key {@code times} times in sequence, without requiring a quorum. */
     private void loose(int node, NamespacedKey key, int times) {
         Command write = new Put(key, Integer.toString(count).getBytes(US_ASCII));
         send(node, Transaction.of(write), Consistency.ONE, count, request -> {
@@ -225,14 +225,14 @@ final class Clients {
         return requests.stream().anyMatch(Request::isHandedOff);
     }
 
-    /** Reads what a node has, however old. */
+    /** Reads a node's local data, however stale. */
     private void readHere(int node, NamespacedKey... keys) {
         Transaction reads =
                 new Transaction(Stream.of(keys).<Command>map(Get::new).toList(), List.of(), false, null);
         send(node, reads, Consistency.ONE, count, unused -> {});
     }
 
-    /** Likewise, with what the node has taken itself. */
+    /** Reads a node's local data, including its own hand-offs. */
     private void readLoose(int node, NamespacedKey key) {
         Process process = cluster.process(node);
         if (process != null) {
@@ -243,7 +243,7 @@ final class Clients {
         }
     }
 
-    /** Writes something that all replicas are to have. */
+    /** Writes at a consistency level that requires all replicas. */
     private void everywhere(int node, String part, Command command) {
         Transaction transaction = new Transaction(List.of(command), List.of(mark(part, count)), true, null);
         send(node, transaction, Consistency.ALL, count, request -> {
@@ -254,7 +254,7 @@ final class Clients {
         });
     }
 
-    /** Reads all keys when everything is well again. */
+    /** Reads all keys after all faults have healed. */
     void readAll() {
         for (int node = 0; node < cluster.members.size(); node++) {
             list(node);
@@ -311,7 +311,7 @@ final class Clients {
                 }
             }
         };
-        // A plain GET has a way of its own through the router.
+        // A plain GET takes a separate path through the router.
         if (process != null && reads.length == 1 && count % 4 != 0) {
             send(node, transaction, Consistency.QUORUM, count, then, () -> process.router
                     .get(reads[0].key(), Consistency.QUORUM)
@@ -416,7 +416,7 @@ final class Clients {
         throw new Violation("a client is told " + cause);
     }
 
-    /** Whether a client was told that nothing was done. */
+    /** Whether the client was told that the request was not executed. */
     static boolean isUndone(Request request) {
         return request.failure != null && request.failure.reason() != Reason.OUTCOME_UNKNOWN;
     }

@@ -39,18 +39,18 @@ import org.jspecify.annotations.Nullable;
 /** The simulated nodes and the network between them. */
 final class Cluster {
 
-    /** When the world begins. */
+    /** The wall-clock time at which the simulation starts. */
     static final long EPOCH_MILLIS = 1_800_000_000_000L;
 
     private static final int RETRY_MILLIS = 20;
 
-    /** For so long a connection tries to bring what it has. */
+    /** How long a connection keeps retransmitting. */
     private static final int KEPT_MILLIS = 15_000;
 
-    /** So many groups have data at most. */
+    /** The maximum number of groups with data. */
     private static final int MAX_GROUPS = 4;
 
-    /** What all nodes begin with. */
+    /** The initial state of every node. */
     private static final Snapshot INITIAL_SNAPSHOT = found();
 
     private record Route(PeerId from, PeerId to) {}
@@ -60,33 +60,33 @@ final class Cluster {
     final World world;
     final List<PeerId> members = new ArrayList<>();
     private final List<SimulatedHost> computers = new ArrayList<>();
-    /** How often each is cut. */
+    /** The number of active cuts on each route. */
     private final Map<Route, Integer> cut = new HashMap<>();
 
     private final List<Lost> lostDisks = new ArrayList<>();
 
-    /** By how many milliseconds the time of day was wrong on most nodes, from when on. */
+    /** The wall-clock error of the majority of nodes in milliseconds, keyed by the time it began. */
     private final TreeMap<Long, Long> wrong = new TreeMap<>(Map.of(0L, 0L));
 
     private final Set<PeerId> slow = new HashSet<>();
 
-    /** How often each node has come back without its data. */
+    /** How often each node has rejoined without its data. */
     private final Map<PeerId, Integer> lives = new HashMap<>();
 
     private final TreeMap<Integer, GroupLog> logs = new TreeMap<>();
 
-    /** The nodes with replicas of each group. */
+    /** The nodes that host each group. */
     private final Map<Integer, List<PeerId>> groups = new HashMap<>();
 
     private ShardMap map = ShardMap.UNSHARDED;
 
-    /** Whether a group is being made of another one's data. */
+    /** Whether a split is in progress. */
     private boolean isDividing;
 
-    /** So many milliseconds each message takes at least. */
+    /** The minimum message latency. */
     private final int wayMillis;
 
-    /** How many more one may take. */
+    /** The maximum additional latency. */
     int slowestMillis = 2;
 
     Cluster(World world, int nodes, int wayMillis) {
@@ -132,7 +132,7 @@ final class Cluster {
 
     void start(int node) {
         if (computer(node).process() == null) {
-            computer(node).files.values().forEach(files -> files.data.heal()); // Else somebody starts it again.
+            computer(node).files.values().forEach(files -> files.data.heal()); // An operator would just retry.
             var unused = new Process(this, computer(node), members.get(node));
         }
     }
@@ -157,9 +157,9 @@ final class Cluster {
     }
 
     /**
-     * Ends the process of a node.
+     * Kills a node's process.
      *
-     * @param power whether the machine loses what it has not forced, too
+     * @param power whether unsynced data is lost too
      */
     void end(int node, boolean power) {
         Process process = process(node);
@@ -175,7 +175,7 @@ final class Cluster {
                     process.replica(group).close();
                 }
             } catch (StaveException e) {
-                // Its disk takes nothing any more.
+                // Its disk rejects all writes.
             }
         });
         computer.handOffs =
@@ -186,16 +186,16 @@ final class Cluster {
         }
     }
 
-    /** By what name the cluster knows a node: another one after that has come back without its data. */
+    /** A node's member id, which changes when it rejoins without its data. */
     PeerId name(PeerId place) {
         int life = lives.getOrDefault(place, 0);
         return life == 0 ? place : new PeerId(place.getEndpoint(), life);
     }
 
     /**
-     * A node loses its disk. It joins again and gets all data, before it votes, if the others can do without it.
+     * Loses a node's disk if the cluster can tolerate that. The node rejoins and catches up before it votes.
      *
-     * @return whether they can
+     * @return whether the cluster can tolerate it
      */
     boolean loseDisk(int node) {
         PeerId place = members.get(node);
@@ -212,7 +212,7 @@ final class Cluster {
                 return false;
             }
             if (leader.engine(group).isBusy()) {
-                return false; // Its last entries may count on this disk.
+                return false; // The latest entries may depend on this disk for their majority.
             }
             Files empty = new Files(members(group), leader.engine(group).snapshotNow());
             empty.log.term = computers.stream()
@@ -231,19 +231,19 @@ final class Cluster {
         return true;
     }
 
-    /** Whether a node has lost its disk since. */
+    /** Whether a node has lost its disk since the given time. */
     boolean hasLostDisk(PeerId place, long since) {
         return lostDisks.stream().anyMatch(lost -> lost.place.equals(place) && lost.time >= since);
     }
 
-    /** Whether any has. */
+    /** Whether any node has lost its disk since the given time. */
     boolean hasLostDisk(long since) {
         return lostDisks.stream().anyMatch(lost -> lost.time >= since);
     }
 
     // ---- clocks
 
-    /** Sets the time of day on some nodes. */
+    /** Steps the wall clock on some nodes. */
     void setClocks(Set<Integer> nodes, long millis) {
         nodes.forEach(node -> {
             computer(node).wrongMillis += millis;
@@ -254,12 +254,12 @@ final class Cluster {
         wrong.put(world.now(), all[(all.length - 1) / 2]);
     }
 
-    /** Whether the clock of a node was ever set. */
+    /** Whether a node's wall clock was ever stepped. */
     boolean wereClocksSet(PeerId place) {
         return computer(index(place.getEndpoint())).wasSet;
     }
 
-    /** Whether most clocks were right all the time between two others. */
+    /** Whether a majority of the clocks were correct throughout an interval. */
     boolean areClocksRight(long from, long to) {
         return wrong
                 .subMap(wrong.floorKey(Math.max(0, from)), true, Math.max(0, Math.max(from, to)), true)
@@ -270,10 +270,10 @@ final class Cluster {
 
     // ---- shards
 
-    /** Somebody was told that all replicas have a write. */
+    /** Checks a write that was acknowledged as being on all replicas. */
     void requireEverywhere(NamespacedKey key, long version) {
         if (isDividing) {
-            return; // Two groups number what is written.
+            return; // During a split, two groups assign versions.
         }
         int group = map.parts().stream()
                 .filter(part -> part.slots().has(key))
@@ -288,17 +288,17 @@ final class Cluster {
         }
     }
 
-    /** The nodes with replicas of a group. */
+    /** The nodes that host a group. */
     List<PeerId> members(int group) {
         return Objects.requireNonNull(groups.get(group));
     }
 
-    /** A replica of a new group was made, as of all others. */
+    /** Called for each replica of a new group. Returns the log that they share. */
     GroupLog found(int group, int parent, Snapshot begin) {
         return logs.computeIfAbsent(group, unused -> new GroupLog(begin, log(parent)));
     }
 
-    /** Has the upper half of the largest group move to a group of its own. */
+    /** Splits off the upper half of the largest group. */
     void divide(int node) {
         if (isDividing || map.parts().size() == MAX_GROUPS) {
             return;
@@ -328,12 +328,12 @@ final class Cluster {
                 }));
     }
 
-    /** Says in the group of all nodes which others there are. */
+    /** Writes the shard map to the home group. */
     private void note(int node, Runnable then) {
         change(node, GroupContext.HOME, new Command.Put(ShardMap.KEY, map.encode()), then);
     }
 
-    /** Lets a group forget one that was made of its data, when all replicas are made. */
+    /** Makes a parent forget its child once all child replicas exist. */
     private void forget(int parent, int made) {
         world.after(TimeUnit.SECONDS.toNanos(1), () -> {
             if (computers.stream().filter(one -> one.files.containsKey(made)).count() < ShardMap.REPLICAS) {
@@ -344,7 +344,7 @@ final class Cluster {
         });
     }
 
-    /** Has a group apply something, however often that has to be tried. */
+    /** Applies a command in a group, retrying until it succeeds. */
     private void change(int node, int group, Command command, Runnable then) {
         Runnable again = () -> world.after(
                 TimeUnit.SECONDS.toNanos(1), () -> change((node + 1) % members.size(), group, command, then));
@@ -361,7 +361,7 @@ final class Cluster {
             }
         });
         world.after(TimeUnit.SECONDS.toNanos(12), () -> {
-            if (!isAnswered[0]) { // for the node has ended
+            if (!isAnswered[0]) { // the node has died
                 isAnswered[0] = true;
                 again.run();
             }
@@ -370,7 +370,7 @@ final class Cluster {
 
     // ---- the network
 
-    /** Has nothing arrive that one node sends another. */
+    /** Drops all messages from one node to another. */
     void cut(int from, int to) {
         int unused = cut.merge(new Route(members.get(from), members.get(to)), 1, Integer::sum);
     }
@@ -380,7 +380,7 @@ final class Cluster {
                 new Route(members.get(from), members.get(to)), (way, times) -> times == 1 ? null : times - 1);
     }
 
-    /** Connects all nodes again, and has nothing be slow. */
+    /** Heals all partitions and slowdowns. */
     void heal() {
         cut.clear();
         speedUp();
@@ -395,7 +395,7 @@ final class Cluster {
         slow.add(members.get(node));
     }
 
-    /** How many microseconds what is done on a node takes at the most. */
+    /** The maximum duration of a local operation, in microseconds. */
     int slowness(PeerId node) {
         return slow.contains(node) ? 200_000 : 2_000;
     }
@@ -404,7 +404,7 @@ final class Cluster {
         return TimeUnit.MILLISECONDS.toNanos(wayMillis) + world.delay(50, 1_000 * slowestMillis);
     }
 
-    /** Sends what is sent again if it is lost. */
+    /** Sends a message that may be lost; its sender retries. */
     void send(Process from, PeerId to, Consumer<Process> message) {
         Route way = new Route(from.place, to);
         if (cut.containsKey(way) || slowestMillis > 2 && world.chance(20)) {
@@ -418,7 +418,7 @@ final class Cluster {
         });
     }
 
-    /** Brings something over a connection, which keeps it while the network is down. */
+    /** Delivers a message over a connection, which retains it while the network is down. */
     void bring(Process from, Process to, Runnable action) {
         world.after(way(), () -> bring(new Route(from.place, to.place), to, action, KEPT_MILLIS / RETRY_MILLIS));
     }

@@ -13,15 +13,15 @@ final class GroupLog {
 
     final Snapshot begin;
 
-    /** That of the group of whose data this one was made. */
+    /** The log of the group from which this one was split. */
     final @Nullable GroupLog parent;
 
     private final List<Entry> entries = new ArrayList<>();
 
-    /** At which true time each was committed. */
+    /** The true time at which each entry was committed. */
     private final List<Long> times = new ArrayList<>();
 
-    /** By how far the log was applied. */
+    /** Keyed by applied index. */
     private final Map<String, String> digests = new HashMap<>();
 
     GroupLog(Snapshot begin, @Nullable GroupLog parent) {
@@ -45,7 +45,7 @@ final class GroupLog {
         return times.get((int) (index - first()));
     }
 
-    /** An entry will be applied by all. */
+    /** Records a committed entry. */
     void committed(long index, Entry entry, long now) {
         if (index == last() + 1) {
             entries.add(entry);
@@ -55,13 +55,13 @@ final class GroupLog {
         }
     }
 
-    /** Whether somebody has begun to lead in some time. */
+    /** Whether a leader was elected within an interval. */
     boolean hasElected(long since, long until) {
         return entries.stream()
                 .anyMatch(entry -> entry.data() == null && entry.appended() >= since && entry.appended() <= until);
     }
 
-    /** Compares a digest with that of another replica which was at the same place of the log. */
+    /** Compares a digest with that of another replica at the same log position. */
     void compare(String digest) {
         String[] parts = digest.split(" ");
         String other = digests.putIfAbsent(parts[0], parts[1]);

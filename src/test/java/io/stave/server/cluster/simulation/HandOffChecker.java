@@ -22,23 +22,23 @@ import org.jspecify.annotations.Nullable;
  */
 final class HandOffChecker {
 
-    /** The times of two logs, and of a log and a node that is cut off, come apart by less. */
+    /** The maximum skew between two logs, or between a log and an isolated node. */
     private static final long MAX_SKEW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** For so long at least a node has not reached the others when it takes a write. */
+    /** The minimum time that a node has been isolated when it accepts a hand-off. */
     private static final long ALONE = TimeUnit.SECONDS.toNanos(5);
 
-    /** For so long a client may wait until another node has a copy of what was taken. */
+    /** How long a client may wait for a peer to store a copy of its hand-off. */
     private static final long COPYING = TimeUnit.MILLISECONDS.toNanos(1_000);
 
-    /** The place of a node of which nobody knows when it took a write. */
+    /** Stands for the node of a hand-off whose time of acceptance is unknown. */
     private static final PeerId UNKNOWN_NODE = new PeerId();
 
     /**
      * A write of a key.
      *
-     * @param time when it began to exist
-     * @param place of the node that took it alone; null if the log had it at once
+     * @param time when the write came into existence
+     * @param place the node that accepted it as a hand-off, or null if it went directly to the log
      */
     private record Write(Applied entry, long time, @Nullable PeerId place) {}
 
@@ -46,7 +46,7 @@ final class HandOffChecker {
     private final Clients clients;
     private final History history;
 
-    /** The requests that were answered so, by their numbers. */
+    /** The requests that were acknowledged as hand-offs, by number. */
     private final Map<Integer, Request> taken = new HashMap<>();
 
     private final Map<NamespacedKey, List<Write>> writes = new HashMap<>();
@@ -65,15 +65,15 @@ final class HandOffChecker {
             if (entry.transaction().idempotency() != null
                     && !(entry.transaction().commands().get(0) instanceof HandOff)
                     && !known.add(Clients.number(entry.transaction()))) {
-                continue; // It was answered as before.
+                continue; // A duplicate, which got the original response.
             }
             if (entry.transaction().commands().get(0) instanceof HandOff handOff) {
                 Request request = taken.get(History.number(handOff));
                 if (request == null && entry.isDone()) {
                     add(
                             handOff.key(),
-                            new Write(entry, entry.appended(), UNKNOWN_NODE)); // Its client was not answered.
-                } else if (request != null && seen.add(request.number)) { // or it was sent again
+                            new Write(entry, entry.appended(), UNKNOWN_NODE)); // Its client got no response.
+                } else if (request != null && seen.add(request.number)) { // otherwise it is a retry
                     check(entry, handOff, request);
                 }
             } else if (entry.isDone() || entry.transaction().commands().get(0) instanceof Delete) {
@@ -90,7 +90,7 @@ final class HandOffChecker {
     private void check(Applied entry, HandOff handOff, Request request) {
         List<Write> before = writes.getOrDefault(handOff.key(), List.of());
         if (!entry.isDone()) {
-            // A node does not know what it has missed of a key that has moved.
+            // A node cannot know which writes it missed for a key that has moved.
             long known = entry.group() == history.groups.get(0) ? request.appliedBefore : 0;
             if (before.stream()
                     .noneMatch(write -> write.entry.index() > known || write.entry.group() != entry.group())) {
@@ -101,7 +101,7 @@ final class HandOffChecker {
             return;
         }
         for (Write write : before) {
-            // Two nodes that are both alone do not know what time it is for the other.
+            // The clocks of two isolated nodes are not comparable.
             boolean isComparable = write.place == null || write.place.equals(request.place);
             if (isComparable && write.time > request.ended + MAX_SKEW_NANOS) {
                 throw new Violation("a write that a node took alone has replaced one that came "
@@ -118,7 +118,7 @@ final class HandOffChecker {
         add(handOff.key(), new Write(entry, request.ended - COPYING, request.place));
     }
 
-    /** Whether a node that took a write alone cannot have heard of a value. */
+    /** Whether the node that accepted a hand-off cannot have seen a value. */
     private static boolean isUnknown(Value value, Group group, Request request) {
         return request.appliedAfter > 0
                 ? value.version() > request.appliedAfter
@@ -126,7 +126,10 @@ final class HandOffChecker {
                         && group.log.entry(value.version()).appended() > request.begun - ALONE;
     }
 
-    /** It is in the log, unless the same node has a later one of the key, which another one may have taken. */
+    /**
+     * A hand-off must reach the log, unless a later write of the key on the same node, or a later hand-off, replaced
+     * it.
+     */
     private void checkArrived(Request request) {
         boolean isReplaced = clients.requests.stream()
                 .anyMatch(other -> other != request

@@ -35,13 +35,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class History {
 
-    /** A key has moved to another group. */
+    /** Marks a key that has moved to another group. */
     static final Value MOVED = Value.of(new byte[0], null, 0, Value.NEVER, 0);
 
-    /** An entry of a log that a client has caused, and what became of it. */
+    /** A log entry caused by a client, with its outcome. */
     record Applied(Group group, long index, Transaction transaction, Attempt<Outcome> answer) {
 
-        /** Whether it has done all that it says. */
+        /** Whether the transaction was fully applied. */
         boolean isDone() {
             return answer instanceof Attempt.Done
                     && answer.get().applied()
@@ -53,12 +53,12 @@ final class History {
         }
     }
 
-    /** A log, and all states that its keys have had. */
+    /** A log and every state that its keys have had. */
     static final class Group {
         final GroupLog log;
         final Map<NamespacedKey, TreeMap<Long, @Nullable Value>> states = new HashMap<>();
 
-        /** What time it was behind each entry, from that before the first on. */
+        /** The log time after each entry, starting with the time before the first. */
         private final List<Long> times = new ArrayList<>();
 
         Group(GroupLog log) {
@@ -76,7 +76,7 @@ final class History {
             return times.get((int) (index - log.first() + 1));
         }
 
-        /** What a key has behind an entry; null if nothing. */
+        /** A key's value after an entry, or null if it has none. */
         @Nullable
         Value value(NamespacedKey key, long index) {
             TreeMap<Long, @Nullable Value> known = states.get(key);
@@ -88,16 +88,16 @@ final class History {
 
     final List<Group> groups = new ArrayList<>();
 
-    /** The entries with commands, in the order of the logs. */
+    /** The entries with commands, in log order. */
     final List<Applied> all = new ArrayList<>();
 
-    /** Those of each request. */
+    /** The entries of each request. */
     private final Map<Integer, List<Applied>> requests = new HashMap<>();
 
-    /** What nodes have taken alone, by the request and in the order of the logs. */
+    /** The hand-off entries of each request, in log order. */
     private final Map<Integer, List<Applied>> handOffs = new HashMap<>();
 
-    /** How often each counter was added to. */
+    /** The increments applied to each counter. */
     private final Map<NamespacedKey, Set<Integer>> additions = new HashMap<>();
 
     History(Cluster cluster) {
@@ -108,12 +108,12 @@ final class History {
         return requests.getOrDefault(request.number, List.of());
     }
 
-    /** When the write of a request came into the log that a node had taken alone; empty if it did not. */
+    /** The log entries of a request that was accepted as a hand-off; empty if it never reached the log. */
     List<Applied> handedOff(Request request) {
         return handOffs.getOrDefault(request.number, List.of());
     }
 
-    /** The number of the request that a node has taken. */
+    /** The number of the request behind a hand-off. */
     static int number(HandOff handOff) {
         return Clients.number((Put) handOff.write());
     }
@@ -177,14 +177,14 @@ final class History {
         Value value = MOVED;
         if (replica.slots().has(key)) {
             Value found = replica.get(key);
-            value = found == null ? null : found.ahead(-replica.state().behind()); // by the clock of the log
+            value = found == null ? null : found.ahead(-replica.state().behind()); // in log time
         }
         group.states.computeIfAbsent(key, unused -> new TreeMap<>()).put(index, value);
     }
 
     private static void check(Replica replica, NamespacedKey counter, long expected) {
         if (!replica.slots().has(counter)) {
-            return; // Another group has it.
+            return; // The key belongs to another group.
         }
         Value value = replica.get(counter);
         long sum = value == null ? 0 : Long.parseLong(new String(value.bytes(), US_ASCII));

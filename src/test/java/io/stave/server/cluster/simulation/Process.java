@@ -69,25 +69,25 @@ import org.jspecify.annotations.Nullable;
 /** One run of a node, from start to exit: production code on top of simulated Raft and a simulated network. */
 final class Process {
 
-    /** Nothing is in it: {@link SimulatedRaft} keeps the entries. */
+    /** Stays empty, because {@link SimulatedRaft} keeps the entries. */
     private static final Stave NO_LOG = Engine.open(new SimulatedDirectory(), Options.defaults(), true);
 
     private static final Path NOWHERE = Path.of("simulated");
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
     private static final int ASKED_MILLIS = 5_000;
 
-    /** What others say of themselves is believed for so long. */
+    /** How long a peer's report stays valid. */
     private static final long REPORT_TTL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** What a node says of itself each second. */
+    /** The status that a node reports once per second. */
     private record Report(PeerId name, long clock, boolean isCalm, long settled, List<Lead> leads) {}
 
     private record Lead(int group, long term, long logTime, long applied) {}
 
-    /** What another node has said last, and when it was asked. */
+    /** A peer's latest report and when it was requested. */
     private record PeerReport(Report report, long asked) {}
 
-    /** A replica, whose engine is started again when its disk has failed. */
+    /** A replica. Its Raft node is restarted after a disk failure. */
     private final class Part {
         private final LocalShard shard;
         private @Nullable SimulatedRaft engine;
@@ -106,7 +106,7 @@ final class Process {
                 if (replica != null) {
                     files.data = files.data.crash(CrashState.everything()); // Its disk has failed.
                 }
-                computer.failsToCopy = false; // No start fails here.
+                computer.failsToCopy = false; // Starts never fail in the simulation.
                 Replica opened = new Replica(options -> store(files.data, options), log, Runnable::run, Map.of());
                 ReplicaStateMachine applying = SimulatedMember.machine(context, opened, starting);
                 RaftMember member = SimulatedMember.of(context, opened, applying, starting, NO_LOG);
@@ -120,13 +120,13 @@ final class Process {
         }
     }
 
-    /** How the cluster knows this node: by another name after it has come back without its data. */
+    /** This node's member id, which changes when it rejoins without its data. */
     final PeerId self;
 
-    /** By what name the engines know it. */
+    /** This node's id in the simulated Raft groups. */
     final PeerId place;
 
-    /** At which true time. */
+    /** In true time. */
     final long started;
 
     final Router router;
@@ -141,12 +141,12 @@ final class Process {
 
     private final Map<Process, SimulatedLink> links = new HashMap<>();
 
-    /** Those who wait for an answer of this node, and hear when it has ended. */
+    /** The callers waiting for a response from this node. They are notified if it dies. */
     private final Set<Consumer<Throwable>> askers = new LinkedHashSet<>();
 
     private final Map<PeerId, PeerReport> heard = new HashMap<>();
 
-    /** What this node is asked for by name. */
+    /** This node's RPC handlers, by name. */
     private final Map<String, Function<Struct, CompletableFuture<Struct>>> services = new HashMap<>();
 
     Process(Cluster cluster, SimulatedHost computer, PeerId place) {
@@ -182,7 +182,7 @@ final class Process {
                         () -> cluster.members(number)));
     }
 
-    /** Who leads a group that has no replica here, as the others have said. */
+    /** Tracks the leader of a group without a local replica, from peer reports. */
     private LeaderTracker leadership(int number) {
         return leaderships.computeIfAbsent(number, unused -> new LeaderTracker(self, number));
     }
@@ -193,7 +193,7 @@ final class Process {
 
     // ---- replicas
 
-    /** Starts a replica from what is on the disk. */
+    /** Starts a replica from its files on disk. */
     void open(int number) {
         parts.put(number, new Part(number));
     }
@@ -206,7 +206,7 @@ final class Process {
         });
     }
 
-    /** Does something that is tried again the next time if a store is being opened again. */
+    /** Runs a periodic job, which is skipped this time if a store is being reopened. */
     private static boolean attempt(Runnable job) {
         try {
             job.run();
@@ -216,7 +216,7 @@ final class Process {
         }
     }
 
-    /** Makes this node's replicas of groups that have got slots of one that is here. */
+    /** Creates this node's replicas of a local parent's child shards. */
     private void makeOffspring(int parent) {
         for (ChildShard made : replica(parent).offspring()) {
             int number = made.group();
@@ -247,7 +247,7 @@ final class Process {
         return Engine.open(data, options.segmentLength(1 << 16).mergePolicy(MergePolicy.manual()), true);
     }
 
-    /** The other nodes, which keep copies of what this one takes alone. */
+    /** The peers that keep copies of this node's hand-offs. */
     private final class Neighbours implements HandOffPeers {
         private @Nullable Report said(PeerId node) {
             PeerReport last = heard.get(node);
@@ -290,13 +290,13 @@ final class Process {
         }
     }
 
-    /** How far this node has applied the log of a key's shard; 0 if it has no replica. */
+    /** This node's applied index in a key's shard, or 0 if it has no replica. */
     long applied(NamespacedKey key) {
         Part part = parts.get(router.shardNumber(key));
         return part == null ? 0 : replica(part.shard.context().number()).applied();
     }
 
-    /** For how long this node's replicas may have missed writes, in milliseconds, as it says. */
+    /** The replication lag that this node reports, in milliseconds. */
     long lag() {
         return parts.values().stream()
                 .mapToLong(part -> part.shard.freshness().lag())
@@ -304,7 +304,6 @@ final class Process {
                 .orElse(0);
     }
 
-    /** Has a group apply something. */
     CompletableFuture<Outcome> execute(int group, Transaction transaction) {
         return shards.shard(group).execute(transaction, Consistency.QUORUM);
     }
@@ -313,7 +312,7 @@ final class Process {
         return parts.get(GroupContext.HOME).shard;
     }
 
-    /** Deletes what groups have given away. */
+    /** Deletes the keys that groups have handed over in a split. */
     void clean() {
         parts.values().forEach(part -> attempt(() -> part.shard.deleteForeign(() -> {})));
     }
@@ -330,12 +329,11 @@ final class Process {
         return Objects.requireNonNull(parts.get(number).replica);
     }
 
-    /** Has a replica take a snapshot. */
     void snapshot(int number) {
         engine(number).snapshot(replica(number)::skipTo);
     }
 
-    /** What the engine of one replica asks for. */
+    /** The environment of one replica's Raft node. */
     private final class Host implements RaftHost {
         private final int group;
         private final Files files;
@@ -417,9 +415,9 @@ final class Process {
         }
     }
 
-    // ---- other nodes
+    // ---- peers
 
-    /** Asks another node, as {@link io.stave.server.cluster.wire.PeerNetwork#call} does. */
+    /** Calls a peer, like {@link io.stave.server.cluster.wire.PeerNetwork#call}. */
     private void call(Endpoint to, Message request, long millis, PeerLink.Callback callback) {
         Process other = cluster.process(to);
         if (other == null) {
@@ -474,7 +472,7 @@ final class Process {
         return reply.exceptionally(failure -> BytesValue.of(ByteString.EMPTY));
     }
 
-    /** What all nodes do each second. */
+    /** The periodic work that every node does once per second. */
     private void look() {
         long now = computer.nanos();
         List<PeerId> members = cluster.members.stream().map(cluster::name).toList();
@@ -542,7 +540,7 @@ final class Process {
         }
     }
 
-    /** The process ends, and leaves what is on the disk. */
+    /** Ends the process, keeping its files. */
     void end() {
         computer.run(null);
         askers.forEach(asker -> asker.accept(new IOException("the connection was closed")));

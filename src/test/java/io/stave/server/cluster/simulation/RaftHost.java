@@ -11,36 +11,36 @@ interface RaftHost {
     /** The monotonic clock. */
     long nanos();
 
-    /** The time that no node knows, for those who judge. */
+    /** The true time, which only the checkers may use. */
     long trueTime();
 
-    /** Does something later, if the node is still up then. */
+    /** Schedules an action that runs only if the node is still up. */
     void after(long nanos, Runnable action);
 
-    /** Brings something to the same group on another node, or not. */
+    /** Sends a message to this group's replica on another node. It may be lost. */
     void send(PeerId to, Consumer<SimulatedRaft> message);
 
-    /** How long something takes that is as a rule quick. */
+    /** A random duration for an operation that is usually fast. */
     long delay();
 
-    /** By how much longer this one waits for a leader than others may. */
+    /** The amount added to this node's election timeout. */
     long patience();
 
-    /** By what name those above the engine know a member. */
+    /** The id by which the layers above Raft know a member. */
     PeerId name(PeerId member);
 
-    /** Whether the disk has failed, so that the data may not take an entry. */
+    /** Whether the disk has failed, so that applying an entry may fail. */
     boolean hasFailed();
 
-    /** A copy of the data as it is on the disk. */
+    /** Copies the data as it is on disk. */
     SimulatedDirectory copy();
 
-    /** Puts a copy in the place of the data. */
+    /** Replaces the data with a copy. */
     void exchange(SimulatedDirectory copy);
 
-    /** An entry is in the log for good. */
+    /** Called when an entry is committed. */
     void committed(long index, Entry entry);
 
-    /** So much is applied, and in the store. */
+    /** Called when all entries up to {@code index} are applied to the store. */
     void applied(long index);
 }

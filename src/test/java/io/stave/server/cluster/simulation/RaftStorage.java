@@ -11,17 +11,17 @@ import org.jspecify.annotations.Nullable;
 final class RaftStorage {
 
     /**
-     * An entry of the log.
+     * A log entry.
      *
-     * @param data null if it is the engine's own
-     * @param appended at which true time the leader has appended it
+     * @param data null for Raft's internal entries
+     * @param appended the true time at which the leader appended it
      */
     record Entry(long term, byte @Nullable [] data, long appended) {}
 
-    /** A copy of the data, with all entries up to one. */
+    /** A copy of the data that covers all entries up to {@code last}. */
     record Snapshot(LogId last, SimulatedDirectory data) {}
 
-    /** Those behind the snapshot. */
+    /** The entries after the snapshot. */
     final List<Entry> entries = new ArrayList<>();
 
     long term;

@@ -25,10 +25,10 @@ final class ReadChecker {
 
     private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /** When most clocks are right again, so are the times of keys after so long, as long as somebody leads. */
+    /** How long expiry times take to be corrected once most clocks are right again, given a leader. */
     private static final long SETTLING_MILLIS = 8_000;
 
-    /** By so much a time of day may be wrong. */
+    /** The tolerated wall-clock error. */
     private static final long WRONG_MILLIS = 1_800;
 
     private final Cluster cluster;
@@ -37,9 +37,9 @@ final class ReadChecker {
     private final boolean isQuick;
 
     /**
-     * Creates it.
+     * Creates a checker.
      *
-     * @param isQuick whether no write takes long: the time of a log stands still meanwhile
+     * @param isQuick whether all writes are fast; log time stands still during a slow one
      */
     ReadChecker(Cluster cluster, Clients clients, History history, boolean isQuick) {
         this.isQuick = isQuick;
@@ -72,16 +72,16 @@ final class ReadChecker {
         }
     }
 
-    /** A read of what a node has misses nothing that was written longer ago than the node has said. */
+    /** A local read must see every write that is older than the lag that the node reported. */
     private void checkAge(Request request) {
         List<Result> found = request.outcome.results();
         long since = request.ended - (request.lag + 1) * MILLI;
-        // Who has not reached a leader since his start goes by his own clock.
+        // A node that has not reached a leader since it started uses its own clock.
         boolean isKnown = cluster.areClocksRight(request.ended - SETTLING_MILLIS * MILLI, request.ended)
                 && !cluster.wereClocksSet(request.place)
                 && !request.isAnsweredByNewcomer;
         if (request.appliedBefore == 0 || request.appliedAfter == 0 || !isKnown) {
-            return; // or another node has answered
+            return; // another node may have served the read
         }
         for (Group group : history.groups) {
             long first = group.log.first() - 1;
@@ -104,7 +104,7 @@ final class ReadChecker {
         throw new Violation("a read has missed more than the " + request.lag + " ms that were said: " + request);
     }
 
-    /** As long as a write waits that a node has taken, that node shows it, or something newer. */
+    /** While a hand-off is pending, its node must return it or a newer value. */
     private void checkOwn(Request read) {
         Value found = read.outcome.result().value();
         for (Request taken : clients.requests) {
@@ -115,7 +115,7 @@ final class ReadChecker {
                     || cluster.hasLostDisk(read.place, taken.begun)) {
                 continue;
             }
-            // A node keeps one write of a key: of two at the same time, either may take the place of the other.
+            // A node keeps one hand-off per key. Of two concurrent ones, either may win.
             if (clients.requests.stream()
                     .filter(other -> other.isHandedOff()
                             && other.place.equals(taken.place)
@@ -146,7 +146,7 @@ final class ReadChecker {
         return clients.requests.stream().anyMatch(one -> one.number == number && one.ended < request.begun);
     }
 
-    /** A key that is to expire at a time of day does so. */
+    /** A key with an absolute expiry must expire at that wall-clock time. */
     private void checkTimeOfDay(Request request) {
         Command command = request.transaction.commands().get(0);
         if (!(command instanceof Put put) || put.expiry() <= Value.NEVER) {
@@ -162,7 +162,7 @@ final class ReadChecker {
                     continue;
                 }
                 boolean isExpired = value.hasExpired(group.time(index));
-                // An entry has the time at which it was appended, and takes effect when most have it.
+                // An entry is timestamped when it is appended and takes effect when it is committed.
                 long now = (isExpired
                                 ? group.log.committed(index)
                                 : group.log.entry(index).appended())
@@ -180,7 +180,7 @@ final class ReadChecker {
         }
     }
 
-    /** A list has all keys that were there all the time, and none that was not. */
+    /** A listing must contain every key that existed throughout it, and none that never existed during it. */
     private void check(Listed list) {
         Set<NamespacedKey> keys = new HashSet<>(list.items().keySet());
         history.groups.forEach(group -> keys.addAll(group.states.keySet()));
@@ -198,7 +198,7 @@ final class ReadChecker {
         }
     }
 
-    /** What a key had while a list was made. */
+    /** The values that a key had during a listing. */
     private List<@Nullable Value> statesOf(NamespacedKey key, Listed list) {
         List<@Nullable Value> states = new ArrayList<>();
         for (Group group : history.groups) {

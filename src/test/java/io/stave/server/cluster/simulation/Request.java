@@ -20,32 +20,32 @@ final class Request {
 
     static final long NEVER = Long.MAX_VALUE;
 
-    /** The same for all attempts of a client to have one thing done. */
+    /** The same for all retries of one operation. */
     final int number;
 
     final Transaction transaction;
     final Consistency consistency;
     final long begun;
 
-    /** The highest version in its part of the data that any client knew of when this began. */
+    /** The highest version for its hash tag that any client had seen when this request started. */
     final long floor;
 
-    /** The node that was asked. */
+    /** The node that received the request. */
     final PeerId place;
 
-    /** How far that had applied the log of the first key's shard when this began; 0 if it has no replica. */
+    /** That node's applied index in the first key's shard at the start of the request; 0 if it has no replica. */
     final long appliedBefore;
 
-    /** Likewise when it ended. */
+    /** The same index at the end of the request. */
     long appliedAfter;
 
-    /** For how many milliseconds the node may have missed writes, as it has said when this ended. */
+    /** The lag in milliseconds that the node reported at the end of the request. */
     long lag;
 
-    /** Whether that node had just been started, and may not know yet how old its data is. */
+    /** Whether the node had just started and may not have known its lag yet. */
     boolean isAnsweredByNewcomer;
 
-    /** {@link #NEVER} if there was no answer. */
+    /** {@link #NEVER} if there was no response. */
     long ended = NEVER;
 
     @Nullable
@@ -79,7 +79,7 @@ final class Request {
         return outcome != null && outcome.result().status() == Result.Status.HANDED_OFF;
     }
 
-    /** A command with keys and values that can be read. */
+    /** Formats a command with readable keys and values. */
     static String describe(Command command) {
         String name = new String(command.key().bytes(), US_ASCII);
         String rest = "";

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
 /** Checks the responses that clients received against the logs. */
 final class ResponseChecker {
 
-    /** By how much a client's clock and the leader's may go apart while a key lives. */
+    /** The maximum relative drift between a client's clock and the leader's. */
     private static final double MAX_DRIFT = 5e-4;
 
-    /** So much longer than promised a key may live. */
+    /** How long a key may outlive its TTL. */
     private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
@@ -37,13 +37,13 @@ final class ResponseChecker {
     private final History history;
     private final boolean isCalm;
 
-    /** From when on the values of these versions are gone, if nothing went wrong in the cluster. */
+    /** For each version, the time by which its value must have expired in a fault-free run. */
     private final Map<Long, Long> gone = new HashMap<>();
 
     /**
-     * Creates it.
+     * Creates a checker.
      *
-     * @param isCalm whether no fault has kept keys from expiring in time
+     * @param isCalm whether no fault has delayed expiry
      */
     ResponseChecker(Clients clients, History history, boolean isCalm) {
         this.clients = clients;
@@ -136,7 +136,7 @@ final class ResponseChecker {
                 : one.version() == other.version() && Arrays.equals(one.bytes(), other.bytes());
     }
 
-    /** One state of the log between the beginning and the end of a read has all that it has found. */
+    /** A read must match a single log state between its start and its end. */
     private void checkRead(Request request, Outcome outcome) {
         for (Result result : outcome.results()) {
             Value value = result.value();
@@ -169,7 +169,7 @@ final class ResponseChecker {
         return true;
     }
 
-    /** A key lives as long as was promised when its write was acknowledged. */
+    /** A key must live as long as was promised when its write was acknowledged. */
     private void checkLifetime(Request request, Command command, long version) {
         long expiry = command instanceof Put put ? put.expiry() : command instanceof SetExpiry set ? set.expiry() : 0;
         if (!Command.isLifetime(expiry)) {
@@ -186,7 +186,7 @@ final class ResponseChecker {
                 if (value != null && value.version() == version) {
                     Long next = states.higherKey(from);
                     if (next != null && isBlindPut(request) && group.log.committed(next) <= request.ended) {
-                        return; // It was overwritten before it was acknowledged, and is no lock.
+                        return; // It was overwritten before it was acknowledged, so it is not a lock.
                     }
                     checkLifetime(request, value, group, from, next == null ? group.log.last() + 1 : next, until);
                 }

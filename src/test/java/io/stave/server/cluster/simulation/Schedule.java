@@ -14,19 +14,19 @@ import java.util.Set;
  */
 record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
 
-    /** For so long clients and faults go on. */
+    /** The duration of the workload and of fault injection. */
     private static final int MILLIS = 20_000;
 
     private static final int REQUESTS = 200;
     private static final int MAX_FAULTS = 14;
     private static final int SNAPSHOTS = 20;
 
-    /** So many requests are under way when something happens to a node, for that is when they go wrong. */
+    /** The number of requests in flight during each fault, since that is when bugs show. */
     private static final int REQUESTS_PER_FAULT = 5;
 
     private static final int FAULT_WINDOW_MILLIS = 4;
 
-    /** What happens to a node, or to all of them. */
+    /** The event types, which affect one node or all of them. */
     enum Kind {
         REQUEST,
         KILL,
@@ -52,9 +52,9 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
     private static final Set<Kind> HARMLESS = EnumSet.of(Kind.REQUEST, Kind.SNAPSHOT, Kind.CLEANING, Kind.CLOCK_JUMP);
 
     /**
-     * One of them.
+     * A scheduled event.
      *
-     * @param seed of all chance in it, so that it is the same without those before it
+     * @param seed the source of all its randomness, so that it is independent of earlier steps
      */
     record Step(int millis, Kind kind, long seed) {
         @Override
@@ -71,7 +71,7 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
         }
         List<Kind> kinds = new ArrayList<>(List.of(Kind.values()));
         kinds.remove(Kind.REQUEST);
-        if (random.nextBoolean()) { // Then a few kinds meet more often.
+        if (random.nextBoolean()) { // With fewer event types, they coincide more often.
             Collections.shuffle(kinds, random);
             kinds = kinds.subList(0, 4);
         }
@@ -81,7 +81,7 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
         for (int i = random.nextInt(MAX_FAULTS); i > 0; i--) {
             add(kinds.get(random.nextInt(kinds.size())), random, steps);
         }
-        if (seed % 3 == 0) { // Logs are short, as under a heavy load: who is away for a moment needs a snapshot.
+        if (seed % 3 == 0) { // Keep logs short, as under heavy load, so that even a brief outage requires a snapshot.
             Random more = new Random(~seed);
             for (int i = 0; i < SNAPSHOTS; i++) {
                 add(Kind.SNAPSHOT, more, steps);
@@ -101,12 +101,12 @@ record Schedule(long seed, int nodes, int wayMillis, List<Step> steps) {
         steps.add(new Step(millis, kind, random.nextLong()));
     }
 
-    /** Whether nothing happens that holds up keys which are to expire. */
+    /** Whether no event can delay expiry. */
     boolean isCalm() {
         return wayMillis == 0 && steps.stream().allMatch(step -> HARMLESS.contains(step.kind));
     }
 
-    /** Whether nothing makes writes slow. */
+    /** Whether no event slows down writes. */
     boolean isQuick() {
         return wayMillis == 0
                 && steps.stream().noneMatch(step -> step.kind == Kind.SLOW_NETWORK || step.kind == Kind.SLOW_DISK);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** The simulated host of a node: its own clocks, a disk, and a process that may die at any time. */
 final class SimulatedHost {
 
-    /** What a replica has on the disk: its data, and the engine's log. */
+    /** A replica's files: its data and its Raft log. */
     static final class Files {
         final List<PeerId> members;
         final RaftStorage log;
@@ -36,31 +36,30 @@ final class SimulatedHost {
 
     private static final List<Fault> FAULTS = List.of(Fault.EIO, Fault.SHORT_WRITE, Fault.EIO_LATE);
 
-    /** Clocks run apart by up to two tenths of a thousandth, as those of real machines do. */
+    /** Clocks drift by up to 200 ppm, like those of real machines. */
     private static final double MAX_DRIFT = 2e-4;
 
     private final World world;
     private final double speed;
 
-    /** What the node has taken while nobody led. */
+    /** The writes that the node accepted without a leader. */
     SimulatedDirectory handOffs = new SimulatedDirectory();
 
-    /** By the number of the group. */
+    /** By group id. */
     final TreeMap<Integer, Files> files = new TreeMap<>();
 
-    /** Whether the disk has no space left. */
     boolean isFull;
 
-    /** Whether its disk fails when it copies the next snapshot. */
+    /** Whether the disk fails while copying the next snapshot. */
     boolean failsToCopy;
 
-    /** By how much the time of day is wrong here. */
+    /** The error of this host's wall clock. */
     long wrongMillis;
 
-    /** Whether it was ever set. */
+    /** Whether the wall clock was ever stepped. */
     boolean wasSet;
 
-    /** The monotonic clock at the beginning of the world. */
+    /** The monotonic clock at the start of the simulation. */
     private long nanosBefore;
 
     private long pausedUntil;
@@ -72,7 +71,7 @@ final class SimulatedHost {
         this.nanosBefore = TimeUnit.SECONDS.toNanos(world.random.nextInt(1_000_000));
     }
 
-    /** The process that runs here, if one does. */
+    /** The running process, if any. */
     @Nullable
     Process process() {
         return process;
@@ -82,7 +81,7 @@ final class SimulatedHost {
         process = next;
     }
 
-    /** Nothing is done here for a while, and all that was to be done is done then. */
+    /** Pauses the host. Everything that falls due in the meantime runs when it resumes. */
     void pause(long millis) {
         pausedUntil = Math.max(pausedUntil, world.now() + TimeUnit.MILLISECONDS.toNanos(millis));
     }
@@ -91,7 +90,7 @@ final class SimulatedHost {
         return world.now() < pausedUntil;
     }
 
-    /** Does something for a process in so many nanoseconds by the clock here, if it still runs then. */
+    /** Schedules an action by this host's clock. It runs only if its process is still alive. */
     void after(Process owner, long nanos, Runnable action) {
         world.after((long) (nanos / speed), () -> now(owner, action));
     }
@@ -101,7 +100,7 @@ final class SimulatedHost {
             return;
         }
         if (isPaused()) {
-            // Its threads go on in any order.
+            // Threads resume in any order.
             world.after(pausedUntil - world.now() + world.delay(0, 100_000), () -> now(owner, action));
         } else {
             action.run();
@@ -113,12 +112,12 @@ final class SimulatedHost {
         return nanosBefore + (long) (world.now() * speed);
     }
 
-    /** It begins anew when the machine does. */
+    /** Resets the monotonic clock, as a reboot does. */
     void reboot() {
         nanosBefore -= nanos() - TimeUnit.SECONDS.toNanos(10);
     }
 
-    /** One of the next calls fails that write data. */
+    /** Makes one of the next disk writes fail. */
     void failDisk(Random random) {
         failsToCopy = true;
         List<Files> all = List.copyOf(files.values());
@@ -127,14 +126,14 @@ final class SimulatedHost {
                 .failAt(1 + random.nextInt(5), FAULTS.get(random.nextInt(FAULTS.size())));
     }
 
-    /** An empty disk takes the place of the one that was there, and gets the data from others. */
+    /** Replaces the disk with an empty one, which is then filled from peers. */
     void loseDisk(Map<Integer, Files> next) {
         files.clear();
         files.putAll(next);
         handOffs = new SimulatedDirectory();
     }
 
-    /** The writes that wait on the disk for a leader. */
+    /** The hand-offs on disk that are waiting for a leader. */
     List<String> waiting() {
         SimulatedDirectory copy = handOffs.afterCrash(CrashState.everything());
         try (HandOffStore store =
@@ -147,7 +146,7 @@ final class SimulatedHost {
         }
     }
 
-    /** What the machine asks for the time, and to be woken, for a process. */
+    /** The clocks and timers that a process uses. */
     NodeHost machine(Process owner) {
         return new NodeHost() {
             @Override
@@ -181,7 +180,7 @@ final class SimulatedHost {
             @Override
             public Stave open(Path directory, Options options) {
                 if (isOpened) {
-                    handOffs = handOffs.crash(CrashState.everything()); // It has failed.
+                    handOffs = handOffs.crash(CrashState.everything()); // The disk has failed.
                 }
                 isOpened = true;
                 return Process.store(handOffs, options);

@@ -42,13 +42,13 @@ final class SimulatedRaft extends NodeImpl {
     private static final long HEARTBEAT = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long ELECTION = TimeUnit.MILLISECONDS.toNanos(1_000);
 
-    /** A leader looks only so often whether a majority still answers. */
+    /** A leader checks only periodically whether a majority still responds. */
     private static final int QUORUM_CHECK_INTERVAL = 5;
 
     private static final long READ = TimeUnit.MILLISECONDS.toNanos(2_000);
 
     private final NodeOptions options = new NodeOptions();
-    /** The copy for a snapshot is begun so much later than other things, and entries are applied meanwhile. */
+    /** A snapshot's copy is delayed by this multiple of the usual delay, so that entries are applied meanwhile. */
     private static final int SNAPSHOT_DELAYS = 200;
 
     private final PeerId self;
@@ -80,7 +80,7 @@ final class SimulatedRaft extends NodeImpl {
         this.host = host;
     }
 
-    /** Does something later, unless this has ended by then. */
+    /** Schedules an action that is dropped if this node has stopped. */
     private void after(long nanos, Runnable action) {
         host.after(nanos, () -> {
             if (role.isActive()) {
@@ -89,7 +89,7 @@ final class SimulatedRaft extends NodeImpl {
         });
     }
 
-    /** Sends another one something, which may be lost. */
+    /** Sends a message to a peer. It may be lost. */
     private void send(PeerId to, Consumer<SimulatedRaft> message) {
         host.send(to, other -> {
             if (other.role.isActive()) {
@@ -98,7 +98,7 @@ final class SimulatedRaft extends NodeImpl {
         });
     }
 
-    /** Starts from the last snapshot, as the engine does. */
+    /** Starts from the last snapshot, as JRaft does. */
     void start(ReplicaStateMachine applying) {
         machine = applying;
         committed = storage.base();
@@ -143,12 +143,12 @@ final class SimulatedRaft extends NodeImpl {
         after(HEARTBEAT, this::tick);
     }
 
-    // ---- who leads
+    // ---- leader election
 
     /**
-     * Wants to lead.
+     * Starts an election.
      *
-     * @param isTold whether the leader has said so, and the others need not wait for its silence
+     * @param isTold whether this is a leadership transfer, so that peers need not wait for the leader to time out
      */
     void stand(boolean isTold) {
         if (role == State.STATE_LEADER) {
@@ -272,7 +272,7 @@ final class SimulatedRaft extends NodeImpl {
         send(peer, other -> other.take(self, term, new LogId(before, termBefore), entries, known));
     }
 
-    /** Whether somebody leads in this term, whom this one follows from now on. */
+    /** Returns whether the sender leads in a current term, and if so becomes its follower. */
     private boolean isLedBy(PeerId sender, long term) {
         if (term < storage.term) {
             long newer = storage.term;
@@ -365,7 +365,7 @@ final class SimulatedRaft extends NodeImpl {
         send(sender, other -> other.answer(self, term, index, true));
     }
 
-    /** Whether something is in the log that it has not applied. */
+    /** Whether the log has unapplied entries. */
     boolean isBusy() {
         return applied < storage.last();
     }
@@ -374,12 +374,12 @@ final class SimulatedRaft extends NodeImpl {
         return storage.term;
     }
 
-    /** All that is applied, for a node that has nothing. */
+    /** A snapshot of all applied entries, for an empty node. */
     Snapshot snapshotNow() {
         return new Snapshot(new LogId(applied, storage.term(applied)), host.copy());
     }
 
-    /** Takes a snapshot, and cuts the log before it. */
+    /** Takes a snapshot and truncates the log up to it. */
     void snapshot(LongConsumer skip) {
         work(() -> {
             if (applied <= storage.base()) {
@@ -415,7 +415,7 @@ final class SimulatedRaft extends NodeImpl {
         work(() -> applyUpTo(committed));
     }
 
-    /** Has the thread of the state machine do something, when it has done all before. */
+    /** Queues a task on the state machine's thread. */
     private void work(Runnable task) {
         work.add(task);
         if (!isWorking) {
@@ -435,7 +435,7 @@ final class SimulatedRaft extends NodeImpl {
         }
     }
 
-    /** The data takes nothing any more, until this is started again. */
+    /** Stops applying entries until this node is restarted. */
     private void fail() {
         stepDown(storage.term, "its data takes no entries");
         role = State.STATE_ERROR;
@@ -443,7 +443,7 @@ final class SimulatedRaft extends NodeImpl {
 
     private void applyUpTo(long end) {
         if (applied < storage.base() || !role.isActive()) {
-            return; // A snapshot that is about to be loaded has it, or the next start.
+            return; // A pending snapshot or the next start will cover it.
         }
         while (applied < end) {
             long from = applied + 1;
@@ -475,7 +475,7 @@ final class SimulatedRaft extends NodeImpl {
 
     // ---- reads
 
-    /** A question times out by the real clock and on another thread, unless it looks answered. */
+    /** Marks a request as completed, because it would otherwise time out in real time on another thread. */
     private static void stopTimer(ReadIndexClosure question) {
         try {
             Field state = ReadIndexClosure.class.getDeclaredField("state");
@@ -509,7 +509,7 @@ final class SimulatedRaft extends NodeImpl {
         }
     }
 
-    /** Says up to where a reader needs the log, when a majority says that this one still leads; -1 if it does not. */
+    /** Reports the read index once a majority has confirmed leadership, or -1 if this node is not the leader. */
     private void confirm(LongConsumer known) {
         if (role != State.STATE_LEADER || storage.term(committed) != storage.term) {
             known.accept(-1);
@@ -529,7 +529,7 @@ final class SimulatedRaft extends NodeImpl {
         }));
     }
 
-    // ---- what a node asks
+    // ---- the JRaft Node API
 
     @Override
     public boolean isLeader() {
@@ -567,7 +567,7 @@ final class SimulatedRaft extends NodeImpl {
         return options;
     }
 
-    /** The schedule says when one is taken. */
+    /** Snapshots are triggered by the schedule instead. */
     @Override
     public void snapshot(Closure done) {}
 

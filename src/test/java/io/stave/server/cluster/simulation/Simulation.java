@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs a schedule, and shrinks a failing one to the events that matter. */
 final class Simulation {
 
-    /** After so long without faults all replicas have all. */
+    /** All replicas must have converged after this long without faults. */
     private static final int REST_MILLIS = 15_000;
 
     private final Schedule schedule;
@@ -29,7 +29,7 @@ final class Simulation {
         this.clients = new Clients(cluster);
     }
 
-    /** Runs a schedule; returns what went wrong, or null. */
+    /** Runs a schedule and returns its failure, or null. */
     static @Nullable Throwable run(Schedule schedule) {
         return new Simulation(schedule).run();
     }
@@ -60,7 +60,7 @@ final class Simulation {
         }
         world.runUntil(last + REST_MILLIS - 1_000);
         clients.readAll();
-        // Whoever keeps a write for another node looks every few seconds whether that has brought it.
+        // A node that keeps a copy of a peer's hand-off checks only every few seconds whether it was delivered.
         world.runUntil(last + REST_MILLIS + (clients.haveHandedOff() ? REST_MILLIS : 0));
         for (int more = 0; more < 50 && !isAtRest(); more++) {
             world.runUntil(world.millis() + 100);
@@ -85,7 +85,7 @@ final class Simulation {
         new ReadChecker(cluster, clients, history, schedule.isQuick()).check();
     }
 
-    /** Whether all replicas have all: there may be an entry on its way about the time. */
+    /** Whether all replicas have caught up. An entry that advances log time may still be in flight. */
     private boolean isAtRest() {
         return cluster.logs().entrySet().stream().allMatch(log -> cluster.members(log.getKey()).stream()
                 .map(member -> Objects.requireNonNull(cluster.process(member.getEndpoint())))
@@ -97,7 +97,7 @@ final class Simulation {
     private void take(Step step, Random random) {
         int node = random.nextInt(schedule.nodes());
         int other = (node + 1 + random.nextInt(schedule.nodes() - 1)) % schedule.nodes();
-        // Nodes take writes alone after six seconds.
+        // Nodes start accepting hand-offs after six seconds.
         int millis = random.nextInt(4) == 0
                 ? 6_000 + random.nextInt(8_000)
                 : 50 + (int) (8_000 * Math.pow(random.nextDouble(), 3));
@@ -161,7 +161,7 @@ final class Simulation {
         }
     }
 
-    /** Connects some nodes only with each other for a while, and the others likewise. */
+    /** Temporarily partitions these nodes from the rest. */
     private void part(Set<Integer> some, int millis) {
         for (int node : some) {
             for (int other = 0; other < schedule.nodes(); other++) {
@@ -197,12 +197,12 @@ final class Simulation {
         return List.of(failure.getStackTrace()).stream().limit(2).toList();
     }
 
-    /** Whether two runs went wrong at one place. */
+    /** Whether two runs failed at the same place. */
     private static boolean isAlike(Throwable failure, @Nullable Throwable other) {
         return other != null && place(failure).equals(place(other));
     }
 
-    /** Leaves out what a failure does not need. */
+    /** Shrinks a schedule to the steps needed for its failure. */
     static Schedule shorten(Schedule failing, Throwable failure) {
         return failing.with(Shrinker.shrink(failing.steps(), fewer -> isAlike(failure, run(failing.with(fewer)))));
     }

@@ -13,7 +13,7 @@ final class World {
         random = new Random(seed);
     }
 
-    /** The true time in nanoseconds since the beginning, which no node knows. */
+    /** The true time in nanoseconds since the start, which nodes cannot see. */
     long now() {
         return events.now();
     }
@@ -22,17 +22,17 @@ final class World {
         return TimeUnit.NANOSECONDS.toMillis(now());
     }
 
-    /** Has something happen later. */
+    /** Schedules an action. */
     void after(long nanos, Runnable action) {
         events.after(nanos, action);
     }
 
-    /** Lets time pass. */
+    /** Advances simulated time. */
     void runUntil(long millis) {
         events.runUntil(TimeUnit.MILLISECONDS.toNanos(millis));
     }
 
-    /** A number of nanoseconds between two numbers of microseconds, where most are small. */
+    /** A random delay in nanoseconds between two bounds in microseconds, skewed towards the lower one. */
     long delay(int least, int most) {
         double part = random.nextDouble();
         return TimeUnit.MICROSECONDS.toNanos(least + (long) ((most - least) * part * part * part));

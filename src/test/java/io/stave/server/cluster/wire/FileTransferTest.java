@@ -46,7 +46,7 @@ class FileTransferTest {
     private Path here;
     private final List<RemoteFile> wanted = new ArrayList<>();
 
-    /** How many bytes the other node has sent, and after how many it is lost. */
+    /** The bytes that the peer has sent, and the count after which it fails. */
     private long sent;
 
     private long lostAfter = Long.MAX_VALUE;
@@ -68,7 +68,7 @@ class FileTransferTest {
         wanted.add(new RemoteFile("data/" + name, Optional.of(FileDigest.of(file))));
     }
 
-    /** A transfer from the engine's own service, which released nodes have as well. */
+    /** A transfer from JRaft's own file service, which released nodes also run. */
     private FileTransfer transfer() {
         long reader = FileService.getInstance()
                 .addReader(new LocalDirReader(there.getParent().toString()));
@@ -138,7 +138,7 @@ class FileTransferTest {
         assertTrue(sent < all() * 2, "sent " + sent + " of " + all());
     }
 
-    /** A store cuts them off when it is opened. */
+    /** A store truncates them when it is opened. */
     @Test
     void trailingZerosMayBeTruncatedDuringTransfer() throws Exception {
         byte[] content = new byte[3 * PIECE + 9];

@@ -64,7 +64,7 @@ class LostResponsesTest {
     private PeerNetwork network;
     private Engine follower;
 
-    /** A node of the engine that notes what it applies. */
+    /** A JRaft node that records what it applies. */
     private final class Engine extends StateMachineAdapter {
         final List<String> applied = new CopyOnWriteArrayList<>();
         final PeerId name = new PeerId("127.0.0.1", NetworkTest.freePort());
@@ -101,7 +101,7 @@ class LostResponsesTest {
             done.run(Status.OK());
         }
 
-        /** The engine cuts the log up to the snapshot before. */
+        /** JRaft truncates the log up to the previous snapshot. */
         void snapshotAt(long index) throws Exception {
             TestNodes.until(() -> node.getLastAppliedLogIndex() == index);
             CompletableFuture<Status> taken = new CompletableFuture<>();
@@ -132,7 +132,7 @@ class LostResponsesTest {
         network.close();
     }
 
-    /** What entries hold, which differs in length. */
+    /** The entries' payloads, which vary in length. */
     private static List<String> texts(long first, long last) {
         return LongStream.rangeClosed(first, last)
                 .mapToObj(LostResponsesTest::text)
@@ -143,7 +143,7 @@ class LostResponsesTest {
         return "x".repeat((int) index);
     }
 
-    /** Entries of one term that are all committed, behind one of the same term; none if both indices are the same. */
+    /** Committed entries of one term that follow an entry of the same term; empty if the indices are equal. */
     private AppendEntriesRequest.Builder entries(long previous, long last, long term) {
         AppendEntriesRequest.Builder request = AppendEntriesRequest.newBuilder()
                 .setGroupId(follower.node.getGroupId())
@@ -195,7 +195,7 @@ class LostResponsesTest {
         return reply.join();
     }
 
-    /** Leaves the follower with the entries 6 to 8 in its log. */
+    /** Leaves the follower with entries 6 to 8 in its log. */
     private void cutFive() throws Exception {
         assertTrue(accepts(entries(0, 5, TERM)));
         follower.snapshotAt(5);
@@ -270,7 +270,7 @@ class LostResponsesTest {
         TestNodes.until(() -> follower.applied.equals(texts(1, 4)));
     }
 
-    /** Takes entries, and has the leader hear that it could not be reached. */
+    /** Appends the entries but reports to the leader that the follower was unreachable. */
     private static final class ResponseDropper extends AppendEntriesRequestProcessor {
         private final AppendEntriesHandler real = new AppendEntriesHandler(Runnable::run);
 
@@ -282,7 +282,7 @@ class LostResponsesTest {
         public Message processRequest0(
                 RaftServerService service, AppendEntriesRequest request, RpcRequestClosure done) {
             if (request.getEntriesCount() > 0) {
-                done.run(new Status(RaftError.EHOSTDOWN, "lost")); // It answers only once.
+                done.run(new Status(RaftError.EHOSTDOWN, "lost")); // Only the first response is sent.
             }
             return real.processRequest0(service, request, done);
         }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how a node treats peers that have no certificate. */
 class PeerServerTest {
 
-    /** Else he would reach what this node alone can reach. */
+    /** Otherwise the peer could reach hosts that only this node can reach. */
     @Test
     void unauthenticatedPeersCannotUseTheRelay() throws Exception {
         NodeIdentity node = CertificateAuthority.create().issue("127.0.0.1");

@@ -19,7 +19,7 @@ class RelayTest {
 
     private static final NodeIdentity NODE = CertificateAuthority.create().issue("127.0.0.1");
 
-    /** Like a node of the first release, it names no protocol in the handshake. */
+    /** Like a node of the first release, it negotiates no protocol in the TLS handshake. */
     private static ServerSocket listenAsTheFirstRelease() throws Exception {
         KeyStore keys = KeyStore.getInstance("PKCS12");
         keys.load(null, null);

@@ -15,7 +15,7 @@ class RemoteClockTest {
 
     private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
 
-    /** Or a request would be carried out after its sender has given it up. */
+    /** Otherwise a request could execute after its sender has abandoned it. */
     @Property
     void estimateNeverExceedsTheTrueTime(
             @ForAll @LongRange(min = -1_000_000, max = 1_000_000) long accepted,
@@ -40,7 +40,7 @@ class RemoteClockTest {
         assertEquals(5 * SECOND, clock.at(7 * SECOND));
     }
 
-    /** As after it was asleep with its machine. */
+    /** This happens when the machine was suspended. */
     @Test
     void pausedClockIsDetected() {
         RemoteClock clock = new RemoteClock(0);

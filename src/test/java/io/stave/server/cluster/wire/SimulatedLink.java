@@ -10,26 +10,26 @@ public final class SimulatedLink {
 
     private final RemoteClock clock;
 
-    /** When the other end has accepted the connection, by the clock there. */
+    /** When the remote end accepted the connection, by its clock. */
     private final long accepted;
 
-    /** Creates it when both ends have these times. */
+    /** Creates a link, given the current time at each end. */
     public SimulatedLink(long here, long there) {
         clock = new RemoteClock(here);
         accepted = there;
     }
 
-    /** Until when a request may be carried out that is sent now, by the clock of the other end; 0 if at any time. */
+    /** The deadline of a request sent now, by the remote clock, or 0 if it has none. */
     public long until(Message request, long millis, long here) {
         long nanos = PeerLink.maxTransitNanos(request, millis);
         return nanos == 0 ? 0 : accepted + clock.at(here + nanos);
     }
 
     /**
-     * An answer has come.
+     * Handles a response.
      *
      * @param asked when the request was sent
-     * @param there what time it was at the other end when it sent this
+     * @param there the remote time at which the response was sent
      */
     public void answered(Message answer, long asked, long there, long here, PeerLink.Callback callback) {
         boolean isLate = clock.isLate(there - accepted, asked, here);
@@ -41,12 +41,12 @@ public final class SimulatedLink {
         }
     }
 
-    /** Something else has come that was sent at a time of the other end. */
+    /** Handles any other message, sent at the given remote time. */
     public void heard(long there, long here) {
         clock.observe(there - accepted, here);
     }
 
-    /** What somebody is told whose request was not carried out, and never will be. */
+    /** The exception for a request that was not executed and never will be. */
     public static Throwable undone(@Nullable String why) {
         return new NotExecutedException(why);
     }

@@ -38,7 +38,7 @@ class TransferThrottleTest {
         assertTrue(inNextSecond() > 1 << 20);
     }
 
-    /** Each write waits for a node far away, so that sending less would not help. */
+    /** Each write waits for a distant node, so throttling would not help. */
     @Test
     void consistentlySlowWritesDoNotThrottleTheTransfer() {
         pace.recordWriteLatency(MILLI);

@@ -11,10 +11,10 @@ class TransferWindowTest {
 
     private static final double SECOND = 1e9;
 
-    /** A piece that is under way. */
+    /** A chunk in flight. */
     private record Sent(double asked, double comes) {}
 
-    /** Pieces cross a line one after the other, in a minute and a half that take no time. */
+    /** Chunks cross a link sequentially for 90 simulated seconds. */
     @ParameterizedTest
     @CsvSource({"0.5, 100", "0.5, 1000", "10, 100", "40, 100", "40, 1000", "150, 100", "300, 100"})
     void windowSaturatesTheLinkWithLittleQueueing(double roundTripMillis, double megabits) {

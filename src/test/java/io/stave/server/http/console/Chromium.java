@@ -51,7 +51,7 @@ final class Chromium implements AutoCloseable {
         return !programs().isEmpty();
     }
 
-    /** Starts it with an empty profile. */
+    /** Starts the browser with an empty profile. */
     static Chromium start(Path profile) throws IOException {
         List<String> command = new ArrayList<>(List.of(
                 programs().get(0).toString(),
@@ -60,11 +60,11 @@ final class Chromium implements AutoCloseable {
                 "--user-data-dir=" + profile,
                 "--no-first-run",
                 "--disable-gpu",
-                "--disable-dev-shm-usage", // of which containers have little
+                "--disable-dev-shm-usage", // containers have a small /dev/shm
                 "--disable-background-networking",
                 "--disable-component-update"));
         if (System.getProperty("user.name").equals("root")) {
-            command.add("--no-sandbox"); // which root cannot have
+            command.add("--no-sandbox"); // the sandbox does not work as root
         }
         Process process = new ProcessBuilder(command)
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
@@ -74,7 +74,7 @@ final class Chromium implements AutoCloseable {
         for (String line = errors.readLine(); line != null; line = errors.readLine()) {
             Matcher found = listening.matcher(line);
             if (found.matches()) {
-                // What it says later is of no interest, but has to go somewhere.
+                // Later output is irrelevant but must be drained.
                 Thread reader = new Thread(() -> errors.lines().forEach(ignored -> {}), "chromium-errors");
                 reader.setDaemon(true);
                 reader.start();
@@ -84,7 +84,7 @@ final class Chromium implements AutoCloseable {
         throw new IOException("Chromium has ended with " + process.exitValue());
     }
 
-    /** Opens a page on a screen of this size. */
+    /** Opens a page with the given viewport size. */
     void open(String url, int width, int height) throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create("http://" + address + "/json/new?about:blank"))
                 .PUT(BodyPublishers.noBody())
@@ -117,11 +117,11 @@ final class Chromium implements AutoCloseable {
         String unusedEvents = send("Page.enable", "");
         String unusedPage = send("Page.navigate", "\"url\":\"" + url + "\"");
         while (!next(events).contains("Page.loadEventFired")) {
-            // Another event.
+            // An unrelated event.
         }
     }
 
-    /** {@return the text that a script comes to, as JSON writes it} */
+    /** {@return the script's string result, JSON-escaped} */
     String run(String script) throws IOException, InterruptedException {
         String text = script.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
         String answer = send(
@@ -151,14 +151,14 @@ final class Chromium implements AutoCloseable {
         return message;
     }
 
-    /** Ends it, and waits until nothing of it writes any more. */
+    /** Stops the browser and waits until none of its processes can write any more. */
     @Override
     public void close() {
         List<ProcessHandle> children = process.descendants().toList();
         if (page == null) {
             process.destroy();
         } else {
-            // So it deletes its own temporary files.
+            // A clean exit deletes its temporary files.
             page.sendText("{\"id\":0,\"method\":\"Browser.close\"}", true).join();
         }
         process.onExit()

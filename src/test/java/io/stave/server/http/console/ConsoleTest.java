@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the web console, both as served over HTTP and in Chromium. */
 class ConsoleTest {
 
-    /** What somebody does with the page; text that he enters must come back as text. */
+    /** Simulates a user of the page. Entered text must come back as plain text. */
     private static final String VISIT = """
             (async () => {
               const $ = selector => document.querySelector(selector);
@@ -87,7 +87,7 @@ class ConsoleTest {
             })()
             """;
 
-    /** What somebody sees who reads everything that the page says of the API. */
+    /** Collects all the API documentation that the page shows. */
     private static final String READING = """
             (async () => {
               let all = [];
@@ -166,7 +166,7 @@ class ConsoleTest {
         }
     }
 
-    /** Server and browser have a network of their own, for browsers by themselves look for others in any. */
+    /** Server and browser run in their own network namespace, because browsers send traffic on their own. */
     @Test
     void keyCanBeEditedOnAPhone() throws Exception {
         assumeTrue(Chromium.isThere(), "skipped: there is no Chromium on this machine");
@@ -197,7 +197,7 @@ class ConsoleTest {
                 """, visit.out(), visit.err());
     }
 
-    /** What the other Java process does; it prints what somebody has seen. */
+    /** The main class of the child JVM. It prints what the user saw. */
     static final class Visit {
 
         private Visit() {}

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the limits on the memory that one HTTP/2 connection can hold apart from its requests. */
 class Http2LimitsTest {
 
-    /** A request for "/", with names and values that HTTP/2 knows: POST and http. */
+    /** A {@code POST /} request with the scheme http, encoded from HPACK's static table. */
     private static final byte[] HEAD = {(byte) 0x83, (byte) 0x86, (byte) 0x84};
 
     private final MemoryBudget memory = new MemoryBudget(1 << 20);
@@ -30,7 +30,7 @@ class Http2LimitsTest {
     private Http2ConnectionHandler handler;
     private Http2Limits limits;
 
-    /** Whether requests take what comes of their bodies. */
+    /** Whether requests consume their bodies. */
     private boolean taking;
 
     @BeforeEach
@@ -72,7 +72,7 @@ class Http2LimitsTest {
         return count;
     }
 
-    /** A frame takes more than a hundred times as much as the one byte that may be in it. */
+    /** A frame with a one-byte payload uses more than 100 bytes of memory. */
     @Test
     void bodyInTinyFramesIsAbortedWhenMemoryRunsOut() {
         int count = sendByteByByte(1, 60_000);

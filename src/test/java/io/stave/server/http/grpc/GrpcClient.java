@@ -48,7 +48,7 @@ public final class GrpcClient implements AutoCloseable {
     private final Channel channel;
 
     public GrpcClient(int port, String... headers) {
-        // Unless it is set, the window grows with the speed of the machine, and so does what is sent but not read.
+        // By default the window grows with the machine's speed, and so does the amount of unread data.
         connection = NettyChannelBuilder.forAddress("localhost", port)
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                 .usePlaintext()
@@ -96,12 +96,12 @@ public final class GrpcClient implements AutoCloseable {
                 channel.newCall(method(MethodType.BIDI_STREAMING, name, question, answer), options()), to);
     }
 
-    /** Sends a value in pieces; the future has the answer. */
+    /** Uploads a value in chunks. */
     CompletableFuture<PutResponse> upload(UploadRequest first, byte[] value, int pieces) {
         return upload(first, value, pieces, () -> {});
     }
 
-    /** Likewise, and does something when the server has taken nearly all. */
+    /** Uploads a value in chunks, running {@code beforeEnd} when the server has received nearly all of it. */
     CompletableFuture<PutResponse> upload(UploadRequest first, byte[] value, int pieces, Runnable beforeEnd) {
         CompletableFuture<PutResponse> answer = new CompletableFuture<>();
         StreamObserver<UploadRequest> out = send(
@@ -133,7 +133,7 @@ public final class GrpcClient implements AutoCloseable {
         return answer;
     }
 
-    /** What an answer says behind everything else. */
+    /** Returns a trailer of a failed call. */
     static String trailer(StatusRuntimeException failure, String name) {
         Metadata trailers = failure.getTrailers();
         return trailers == null ? null : trailers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));

@@ -105,7 +105,7 @@ class GrpcRightsTest {
         }
     }
 
-    /** A page has about three megabytes, and is read when the client has taken the one before. */
+    /** A page is about 3 MB and is read only after the client has consumed the previous one. */
     @Test
     void listStreamEndsWhenItsTokenIsRevoked() throws IOException {
         assertFalse(access.create(new Grant("another", Right.READ, null)).isEmpty(), "or nobody needs a token");

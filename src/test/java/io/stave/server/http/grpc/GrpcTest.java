@@ -342,7 +342,7 @@ class GrpcTest {
         }
     }
 
-    /** Two clients would each be told that they have created it. */
+    /** Otherwise two clients could both be told that they created the key. */
     @Test
     void uploadConditionIsCheckedAtCommit() {
         UploadRequest first = UploadRequest.newBuilder()
@@ -367,7 +367,7 @@ class GrpcTest {
         assertRefused(Code.NOT_FOUND, "KEY_NOT_FOUND", () -> get("cut off"));
     }
 
-    /** Clients of any age are to understand servers of any age: lines may be added to the file, and never changed. */
+    /** All client and server versions must interoperate: lines may be added to the file but never changed. */
     @Test
     void fieldNumbersNeverChange() throws IOException {
         StringBuilder fields = new StringBuilder();
@@ -413,7 +413,7 @@ class GrpcTest {
         long began = System.nanoTime();
         assertRefused(Code.NOT_FOUND, "KEY_NOT_FOUND", () -> get(request));
         StatusRuntimeException refusal;
-        int more = 0; // One is let in for each second.
+        int more = 0; // One more is admitted per second.
         do {
             refusal = assertThrows(StatusRuntimeException.class, () -> get(request));
         } while (refusal.getStatus().getCode() == Code.NOT_FOUND

@@ -26,7 +26,7 @@ class ParsersTest {
 
     private static final int SEEDS = 2_000;
 
-    /** Pieces that the parsers look for, so that chance hits more than their first line. */
+    /** Tokens that the parsers recognize, so that random input gets past their first check. */
     private static final String[] PIECES = {
         "{",
         "}",
@@ -91,7 +91,7 @@ class ParsersTest {
         return BatchOperations.parse(Namespace.DEFAULT, json.getBytes(UTF_8));
     }
 
-    /** Either it can be read, or the sender is told what is wrong. */
+    /** The input must either parse or be rejected with a client error. */
     private static void read(long seed, Runnable parser) {
         try {
             parser.run();
@@ -112,11 +112,11 @@ class ParsersTest {
         return text.toString();
     }
 
-    /** Writes each character as it is, or as an escape. */
+    /** Writes each character either literally or as an escape, at random. */
     private static String quoted(String text, Random random) {
         StringBuilder json = new StringBuilder("\"");
         for (char c : text.toCharArray()) {
-            // Half a pair may not stand beside an escape for the other half: only escapes can write them one by one.
+            // A literal surrogate cannot be paired with an escaped one, so surrogates are always escaped.
             boolean plain = c >= ' ' && c != '"' && c != '\\' && !Character.isSurrogate(c) && random.nextBoolean();
             json.append(plain ? String.valueOf(c) : String.format("\\u%04x", (int) c));
         }
@@ -194,7 +194,7 @@ class ParsersTest {
                     value.startsWith("operation 2 of the batch: character 1 of 'value' is an unpaired surrogate"),
                     value);
         }
-        // Bytes that other parsers take for a character: half of one, and a zero in two bytes.
+        // Invalid UTF-8 that lenient parsers accept, such as a lone surrogate or an overlong NUL.
         for (byte[] bytes : List.of(new byte[] {-19, -96, -67}, new byte[] {-64, -128}, new byte[] {-28})) {
             String json = "[{\"op\":\"delete\",\"key\":\"" + new String(bytes, ISO_8859_1) + "\"}]";
             HttpException refusal = assertThrows(
@@ -293,7 +293,7 @@ class ParsersTest {
         }
     }
 
-    /** Who sends another request under the same name has to hear of it, and not the answer to the first. */
+    /** A different request with the same idempotency key must be rejected, not get the first response. */
     @Test
     void requestDigestDependsOnEveryPart() {
         List<byte[]> digests = Stream.of(List.of("a", "bc"), List.of("ab", "c"), List.of("abc", ""))

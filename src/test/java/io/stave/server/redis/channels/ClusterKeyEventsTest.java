@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class ClusterKeyEventsTest {
 
-    /** Enough for each shard to have some. */
+    /** Enough to cover every shard. */
     private static final int KEYS = 6;
 
     private static final int POLLS_BETWEEN_WRITES = 200;
@@ -77,7 +77,7 @@ class ClusterKeyEventsTest {
         }
     }
 
-    /** Writes a key again now and then, for a notification may be lost when the lead changes. */
+    /** Rewrites the key periodically, because a notification may be lost in a leader change. */
     private void awaitEvents(RawClient ear, String key) {
         AtomicInteger looks = new AtomicInteger();
         Set<String> missing = new HashSet<>();

@@ -49,7 +49,7 @@ class PubSubBrokerTest {
         server.close();
     }
 
-    /** Each takes some KiB, and what one client takes is not there for others. */
+    /** Each pattern uses a few KiB of the memory that all clients share. */
     @Test
     void patternSubscriptionsAreLimitedByMemory() {
         List<byte[]> names = Collections.nCopies(10_000, new byte[] {'*'});
@@ -154,7 +154,7 @@ class PubSubBrokerTest {
         assertEquals("[message, a, x]", ear.read());
     }
 
-    /** Else a cache would read again what it was told to forget. */
+    /** Otherwise a cache would reload the value that it was told to invalidate. */
     @Test
     void messageIsDeliveredAfterPrecedingWrites() throws IOException {
         assertEquals("[subscribe, a, :1]", ear.call("SUBSCRIBE", "a"));
@@ -230,7 +230,7 @@ class PubSubBrokerTest {
                 RawClient tenant = new RawClient(server.redisPort())) {
             everywhere.play("AUTH " + all + " => +OK\nPSUBSCRIBE a* => [psubscribe, a*, :1]");
             tenant.play("AUTH " + own + " => +OK");
-            // Nor may he write in the namespace of the one that listens everywhere.
+            // Nor may the tenant publish in the namespace of the client that subscribes to everything.
             tenant.play("""
                     PUBLISH a mine => :1
                     PUBSUB NUMPAT => :1
@@ -253,7 +253,7 @@ class PubSubBrokerTest {
             String text = "x".repeat(1 << 20);
             long most = 2 + 2 * (Subscriber.MAX_BACKLOG_BYTES >> 20);
             int heard = 0;
-            // What the system holds for the lazy one comes on top.
+            // The OS socket buffers of the slow subscriber add to the limit.
             for (boolean isThere = true; isThere; heard++) {
                 assertTrue(heard < most + 100, "it is still there");
                 CompletableFuture<String> next = CompletableFuture.supplyAsync(() -> read(ear));
@@ -263,7 +263,7 @@ class PubSubBrokerTest {
             assertTrue(heard > Subscriber.MAX_BACKLOG_BYTES >> 20);
             assertThrows(
                     Throwable.class,
-                    () -> { // in the middle of a message, maybe
+                    () -> { // possibly in the middle of a message
                         while (true) {
                             lazy.read();
                         }

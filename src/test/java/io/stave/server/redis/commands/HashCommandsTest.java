@@ -217,7 +217,7 @@ class HashCommandsTest {
                 HRANDFIELD h -9223372036854775808 => -ERR value is out of range*
                 """);
         Set<String> seen = new HashSet<>();
-        while (seen.size() < 4) { // each has its chance
+        while (seen.size() < 4) { // every field must be picked eventually
             seen.add(client.call("HRANDFIELD", "h"));
         }
         assertEquals(Set.of("a", "b", "c", "d"), seen);

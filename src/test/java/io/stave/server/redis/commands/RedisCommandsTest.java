@@ -338,7 +338,7 @@ class RedisCommandsTest {
                 """);
     }
 
-    /** Several clients take these parts of the line for numbers, and fail without one of them. */
+    /** Several clients parse these fields as numbers and fail if one is missing. */
     @Test
     void clientInfoHasAllNumericRedisFields() throws IOException {
         String line = client.call("CLIENT", "INFO");

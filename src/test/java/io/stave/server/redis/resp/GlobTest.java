@@ -37,7 +37,7 @@ class GlobTest {
         assertThrows(ReplyException.class, () -> matches("a".repeat(Glob.MAX_LENGTH + 1), ""));
     }
 
-    /** Tries all ways, as the words of the manual say it. */
+    /** A backtracking reference implementation that follows the Redis manual. */
     private static boolean plainly(String pattern, int at, String text, int place) {
         if (at == pattern.length()) {
             return place == text.length();
@@ -89,7 +89,7 @@ class GlobTest {
         assertTrue(matching > 5_000, "only " + matching + " matched");
     }
 
-    /** To try all ways would take longer than the build. */
+    /** Backtracking would take longer than the whole build. */
     @Test
     void longPatternsAndKeysMatchQuickly() {
         String key = "a".repeat(60_000);

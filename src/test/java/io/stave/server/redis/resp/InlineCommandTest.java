@@ -23,7 +23,7 @@ class InlineCommandTest {
         for (int i = 0; i < word.length; i++) {
             byte letter = word[i];
             if (single) {
-                // A backslash means itself there, unless a quotation mark follows.
+                // Inside single quotes, a backslash is literal unless a quote follows.
                 line.writeBytes(letter == '\'' ? new byte[] {'\\', '\''} : new byte[] {letter});
             } else if (letter == '"' || letter == '\\') {
                 line.writeBytes(new byte[] {'\\', letter});
@@ -47,7 +47,7 @@ class InlineCommandTest {
                 byte[] word = new byte[random.nextInt(6)];
                 for (int j = 0; j < word.length; j++) {
                     word[j] = (byte) (random.nextBoolean() ? "a'\" x".charAt(random.nextInt(5)) : random.nextInt());
-                    // A backslash cannot be told from one before a quotation mark.
+                    // A literal backslash would be ambiguous before a quote.
                     word[j] = word[j] == '\\' ? (byte) 'b' : word[j];
                 }
                 words.add(word);

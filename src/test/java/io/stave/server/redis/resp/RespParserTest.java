@@ -34,7 +34,7 @@ class RespParserTest {
         });
     }
 
-    /** Gives the parser pieces, and lists the words it finds. */
+    /** Feeds the input to the parser in fragments and returns the parsed arguments. */
     private List<String> parse(RespParser parser, byte[] input, int... cuts) {
         List<String> commands = new ArrayList<>();
         int from = 0;
@@ -84,7 +84,7 @@ class RespParserTest {
         assertEquals(List.of("[PING]"), parse(parser(), input));
     }
 
-    /** Whatever arrives is a command, half a command or an error that ends the connection. */
+    /** Any input yields a command, an incomplete command, or an error that closes the connection. */
     @Test
     void corruptInputYieldsCommandsOrAnError() {
         Random random = new Random(SEED);

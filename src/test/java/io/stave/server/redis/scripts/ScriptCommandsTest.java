@@ -138,12 +138,12 @@ class ScriptCommandsTest {
         assertEquals("nil", client.call("GET", "a"));
     }
 
-    /** As in Redis, what was written before an error stays; what a limit has ended leaves nothing. */
+    /** As in Redis, writes made before an error persist. A script aborted by a limit writes nothing. */
     @Test
     void writesSurviveAScriptErrorButNotAnExceededLimit() throws IOException {
         assertTrue(eval("redis.call('set', KEYS[1], 1) error('x')", 1, "a").startsWith("-ERR user_script:1: x"));
         assertEquals("1", client.call("GET", "a"));
-        // Byte by byte it would take seconds, and might meet the limit of time first.
+        // Byte by byte it would take seconds and might hit the time limit first.
         String reply = eval(
                 "redis.call('set', KEYS[1], 2) local t = {} while true do t[#t + 1] = ('x'):rep(1000):rep(1000) end",
                 1,
@@ -152,7 +152,7 @@ class ScriptCommandsTest {
         assertEquals("1", client.call("GET", "a"));
     }
 
-    /** The server remembers every key that was read, in order to check at the end that it has not changed. */
+    /** The server remembers every key that was read, to verify at commit that it has not changed. */
     @Test
     void absentKeysThatAScriptReadsCountTowardsItsMemory() throws IOException {
         String reply = eval("local k = ('k'):rep(300):rep(100) for i = 1, 10000 do redis.call('get', k .. i) end");

@@ -30,7 +30,7 @@ class WatchersTest {
     private static final FeedPosition START = FeedPosition.of(1, 5);
     private static final FeedPosition TOLD = FeedPosition.of(1, 9);
 
-    /** Has nothing new when it is read for the first time. */
+    /** A source that has no changes on the first read. */
     private static class LateSource implements Watchers.Source {
         private final AtomicInteger reads = new AtomicInteger();
 
@@ -57,7 +57,7 @@ class WatchersTest {
         return watchers.poll(new Query(Namespace.DEFAULT, new byte[0], START.encode(), 1, TimeUnit.HOURS.toMillis(1)));
     }
 
-    /** With up to two processors the JDK's default executor starts a thread for each step. */
+    /** With at most two processors, the JDK's default executor starts a thread for each stage. */
     @Test
     void retryRunsOnAWorkerThread() throws Exception {
         CompletableFuture<Runnable> step = new CompletableFuture<>();

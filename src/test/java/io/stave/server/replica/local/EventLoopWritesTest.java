@@ -66,7 +66,9 @@ class EventLoopWritesTest {
         return new String(value.bytes(), UTF_8);
     }
 
-    /** Returns a write that waits for the loop; until the writing thread has gone to sleep, it takes them itself. */
+    /**
+     * Returns a write that is queued for the event loop. Retries while the writer thread is awake and takes it instead.
+     */
     private CompletableFuture<Outcome> lent(StandaloneService store) {
         while (true) {
             CompletableFuture<Outcome> write = add(store);
@@ -74,7 +76,7 @@ class EventLoopWritesTest {
                 return write;
             }
             assertTrue(write.join().applied());
-            // After a slow batch nothing but time without another one lets loops write again.
+            // After a slow batch, loops may write again only after a period without another one.
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
         }
     }
@@ -92,7 +94,7 @@ class EventLoopWritesTest {
         }
     }
 
-    /** A loop reads from none of its connections while it has tasks, and other loops may bring writes without end. */
+    /** A loop does not read its connections while it has tasks, and other loops may supply writes forever. */
     @Test
     void loopHandsSustainedWritesToTheWriterThread() {
         try (StandaloneService store = open(Durability.OS, tasks::add)) {
@@ -112,7 +114,7 @@ class EventLoopWritesTest {
         }
     }
 
-    /** Has a batch take a tenth of a millisecond at least, and another write arrive meanwhile. */
+    /** Makes a batch take at least 0.1 ms, and submits another write during it. */
     private static void follow(
             CompletableFuture<Outcome> write,
             StandaloneService store,
@@ -183,7 +185,7 @@ class EventLoopWritesTest {
         assertTrue(write.join().applied());
     }
 
-    /** If the close is late, writes are refused before it, for too many wait. */
+    /** If the close is delayed, earlier writes are rejected because the queue is full. */
     private static boolean isRefusedAsStopping(CompletableFuture<Outcome> write) {
         Throwable failure = write.handle((outcome, thrown) -> thrown).getNow(null);
         return failure instanceof ServiceException refusal && refusal.reason() == Reason.UNAVAILABLE;

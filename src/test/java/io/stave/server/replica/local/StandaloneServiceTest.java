@@ -214,7 +214,7 @@ class StandaloneServiceTest {
         Transaction more = Transaction.of(new Put(second, new byte[60]));
         assertEquals(Reason.QUOTA_EXCEEDED, reason(service.execute(more, Consistency.QUORUM)));
         do {
-            service.recount(); // It does nothing while the store counts by itself.
+            service.recount(); // A no-op while the store does its own counting.
         } while (service.execute(more, Consistency.QUORUM)
                 .handle((done, failure) -> failure != null)
                 .join());
@@ -248,12 +248,12 @@ class StandaloneServiceTest {
         assertEquals("3", text(KEY));
     }
 
-    /** A store whose next batch fails as one does whose disk refused a force. */
+    /** A store whose next batch fails as if fsync had failed. */
     private Stave failing(AtomicBoolean fails) {
         return failing(() -> fails.getAndSet(false) ? new StoreFailedException(new IOException("force failed")) : null);
     }
 
-    /** A store whose batches fail as long as there is a failure. */
+    /** A store whose batches fail while the supplier returns a failure. */
     private Stave failing(Supplier<@Nullable StaveException> failure) {
         Stave store = Stave.open(directory.resolve("store"));
         return (Stave) Proxy.newProxyInstance(
@@ -292,7 +292,7 @@ class StandaloneServiceTest {
         assertEquals(0, opened.availablePermits());
     }
 
-    /** What is refused must not come with what is written next, nor when the disk has space for it again. */
+    /** A rejected write must not be applied with the next batch, or once disk space is available again. */
     @Test
     void rejectedWriteHasNoEffect() {
         service.close();
@@ -311,7 +311,7 @@ class StandaloneServiceTest {
                 Map.of(Namespace.of("small"), 100L));
         writing.lock();
         CompletableFuture<Outcome> before = service.execute(Transaction.of(new Get(KEY)), Consistency.QUORUM);
-        while (!writing.hasQueuedThreads()) { // From then on, what comes is written together.
+        while (!writing.hasQueuedThreads()) { // From then on, incoming writes form one batch.
             Thread.onSpinWait();
         }
         NamespacedKey large = NamespacedKey.of(Namespace.of("small"), bytes("large"));
@@ -320,7 +320,7 @@ class StandaloneServiceTest {
                 service.execute(Transaction.of(new Put(large, new byte[60])), Consistency.QUORUM);
         CompletableFuture<Outcome> overQuota =
                 service.execute(Transaction.of(new Put(tooMuch, new byte[60])), Consistency.QUORUM);
-        fulls.set(2); // for both together, and for the first by itself
+        fulls.set(2); // once for the batch, once for the first write alone
         writing.unlock();
         assertEquals(Status.ABSENT, before.join().result().status());
         assertEquals(Reason.DISK_FULL, reason(full));
@@ -330,7 +330,7 @@ class StandaloneServiceTest {
         assertNull(text(tooMuch));
     }
 
-    /** A store that may have stopped writing in the background. */
+    /** A store that can report a background write failure. */
     private Stave stopping(AtomicBoolean stopped) {
         Stave store = Stave.open(directory.resolve("store"));
         return (Stave) Proxy.newProxyInstance(
@@ -345,7 +345,7 @@ class StandaloneServiceTest {
                 });
     }
 
-    /** On Java 17 to 21 only the collector frees the files that were read. */
+    /** On Java 17 to 21, only the garbage collector releases the files that were read. */
     @Test
     void mergedSpaceIsReclaimedWhenTheDiskIsLow() {
         service.close();
@@ -389,7 +389,7 @@ class StandaloneServiceTest {
                     .join()) {
                 Thread.onSpinWait();
             }
-            // The disk may have lost what was not forced, and a force of the store as it is now would not notice.
+            // The disk may have lost unsynced data, which an fsync of the reopened store would not detect.
             assertEquals(Reason.UNAVAILABLE, reason(upload.commit(null, Value.NEVER, Condition.NONE)));
         }
         assertNull(text(KEY));
@@ -499,7 +499,7 @@ class StandaloneServiceTest {
         open();
     }
 
-    /** Between the answer to a get and the first piece somebody may write the key. */
+    /** Another client may overwrite the key between the get and the first chunk. */
     @Test
     void chunkedValueStaysReadableRightAfterLookup() {
         byte[] bytes = new byte[Value.CHUNK_LENGTH + 100];

@@ -67,7 +67,7 @@ class UploadQuotaTest {
                 Upload second = upload(OTHER)) {
             add(first, 4);
             assertRefused(first);
-            add(second, 1); // nothing of it is on the disk yet
+            add(second, 1); // none of it is on disk yet
             assertRefused(second);
         }
     }
@@ -78,7 +78,7 @@ class UploadQuotaTest {
             add(broken, 4);
         }
         ServiceException refusal = null;
-        do { // it is deleted by another thread
+        do { // another thread deletes it
             try (Upload again = upload(KEY)) {
                 add(again, 4);
                 assertTrue(

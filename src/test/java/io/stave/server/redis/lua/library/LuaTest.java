@@ -26,7 +26,7 @@ import org.junit.jupiter.api.function.Executable;
 /** Tests that the interpreter matches Lua 5.1 and enforces its resource limits. */
 class LuaTest {
 
-    /** What a value looks like once a piece of code was run under pcall. */
+    /** Runs a chunk under pcall and formats the result. */
     private static final String HARNESS = """
             local f, e = loadstring(code, '=s')
             if not f then return 'COMPILE ' .. e end
