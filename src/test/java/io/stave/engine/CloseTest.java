@@ -313,7 +313,8 @@ class CloseTest {
     @Test
     void closeMayBeCalledFromACallback() throws Exception {
         store.put(KEY, VALUE);
-        GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment); // or the callback might run on this thread
+        GateDirectory.Gate gate =
+                directory.hold(FileOp.FORCE, GateDirectory::segment); // or the callback might run on this thread
         CompletableFuture<Boolean> closed = store.putAsync(KEY, VALUE).thenApply(version -> {
             store.close();
             return refused(() -> store.get(KEY));
@@ -332,7 +333,8 @@ class CloseTest {
             CompletableFuture<Void> inCallback = new CompletableFuture<>();
             CompletableFuture<Void> go = new CompletableFuture<>();
             store.put(KEY, VALUE);
-            GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment); // or the callback might run on this thread
+            GateDirectory.Gate gate =
+                    directory.hold(FileOp.FORCE, GateDirectory::segment); // or the callback might run on this thread
             CompletableFuture<Void> closed = store.putAsync(KEY, VALUE).thenAccept(version -> {
                 inCallback.complete(null);
                 go.join();

@@ -92,7 +92,8 @@ public final class Journal implements Closeable {
 
     private void line(String line) {
         try {
-            out.write((line + '\n').getBytes(StandardCharsets.US_ASCII)); // a single write(2), since the stream is unbuffered
+            out.write((line + '\n')
+                    .getBytes(StandardCharsets.US_ASCII)); // a single write(2), since the stream is unbuffered
         } catch (IOException e) {
             throw new UncheckedIOException("the journal cannot be written, so this run proves nothing", e);
         }

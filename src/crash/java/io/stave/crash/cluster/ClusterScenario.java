@@ -50,6 +50,7 @@ public final class ClusterScenario {
 
     /**
      * Runs the scenario. Arguments have the form {@code name=value}:
+     *
      * <ul>
      *   <li>{@code directory}, {@code seed}, {@code isolated} and {@code minutes}
      *   <li>{@code faults}: fault names, or {@code any}

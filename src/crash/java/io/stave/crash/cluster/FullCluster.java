@@ -13,7 +13,7 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -105,7 +105,7 @@ public final class FullCluster {
 
     private void run(int number, Command command) {
         boolean done = nodes.get(number % NODES)
-                .execute(Transaction.of(command), Consistency.QUORUM)
+                .execute(ServiceTransaction.of(command), Consistency.QUORUM)
                 .join()
                 .result()
                 .done();

@@ -91,7 +91,8 @@ public final class Volume implements Closeable {
                 .redirectErrorStream(true)
                 .start();
         try (OutputStream commands = xfsIo.getOutputStream()) {
-            TimeUnit.MILLISECONDS.sleep(20); // let it start waiting for commands, so that the next one runs without delay
+            TimeUnit.MILLISECONDS.sleep(
+                    20); // let it start waiting for commands, so that the next one runs without delay
             long before = System.nanoTime();
             commands.write("shutdown\nquit\n".getBytes(StandardCharsets.US_ASCII));
             commands.close();

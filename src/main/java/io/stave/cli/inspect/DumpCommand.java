@@ -73,7 +73,7 @@ abstract class DumpCommand extends StoreCommand {
             lines.close();
             Anomaly.show(found.anomalies(), new ReportPrinter(terminal.err(), terminal.errStyle()));
             return found.exitCode();
-        } catch (ScanStopped nobodyReads) {
+        } catch (ScanStopped brokenPipe) {
             return ExitCode.OK;
         }
     }

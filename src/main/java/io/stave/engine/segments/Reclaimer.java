@@ -29,9 +29,9 @@ public final class Reclaimer {
     }
 
     /** For tests: sets the time that {@link #close} waits for readers, in nanoseconds. */
-    public Reclaimer(ReaderEpoch epoch, BackgroundErrorHandler health, boolean inline, long patience) {
+    public Reclaimer(ReaderEpoch epoch, BackgroundErrorHandler health, boolean inline, long closeTimeoutNanos) {
         this.epoch = epoch;
-        this.closeTimeoutNanos = patience;
+        this.closeTimeoutNanos = closeTimeoutNanos;
         this.worker = new Worker("stave-reclaim", health, inline, this::reclaim);
     }
 

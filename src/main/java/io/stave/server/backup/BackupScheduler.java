@@ -67,10 +67,10 @@ public final class BackupScheduler implements AutoCloseable {
     /** The overdue operation that is blocking the current backup, or empty. */
     private volatile String stalledOperation = "";
 
-    private BackupScheduler(Plan plan, BackupSource node, TargetWatchdog patience) {
+    private BackupScheduler(Plan plan, BackupSource node, TargetWatchdog watchdog) {
         this.plan = plan;
         this.node = node;
-        this.watchdog = patience;
+        this.watchdog = watchdog;
     }
 
     /** Starts the scheduler. */
@@ -78,8 +78,8 @@ public final class BackupScheduler implements AutoCloseable {
         return start(plan, node, new TargetWatchdog());
     }
 
-    static BackupScheduler start(Plan plan, BackupSource node, TargetWatchdog patience) {
-        BackupScheduler schedule = new BackupScheduler(plan, node, patience);
+    static BackupScheduler start(Plan plan, BackupSource node, TargetWatchdog watchdog) {
+        BackupScheduler schedule = new BackupScheduler(plan, node, watchdog);
         schedule.thread.start();
         schedule.watch.start();
         return schedule;
@@ -192,8 +192,8 @@ public final class BackupScheduler implements AutoCloseable {
             return late.negated();
         }
         boolean mine = last == null ? node.leads() : isOfThisNode(repository, last);
-        Duration patience = longer(plan.every().dividedBy(2), MIN_TAKEOVER_DELAY);
-        return (mine ? Duration.ZERO : node.leads() ? patience : patience.multipliedBy(2)).minus(late);
+        Duration takeoverDelay = longer(plan.every().dividedBy(2), MIN_TAKEOVER_DELAY);
+        return (mine ? Duration.ZERO : node.leads() ? takeoverDelay : takeoverDelay.multipliedBy(2)).minus(late);
     }
 
     private boolean isOfThisNode(Repository repository, String id) {

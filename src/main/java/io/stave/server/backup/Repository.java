@@ -80,8 +80,8 @@ public final class Repository implements AutoCloseable {
     }
 
     /** Opens the repository under a watchdog, which also covers the operations of this call. */
-    static Repository open(String address, boolean create, TargetWatchdog patience) {
-        BackupTarget target = patience.watch(BackupTarget.of(address));
+    static Repository open(String address, boolean create, TargetWatchdog watchdog) {
+        BackupTarget target = watchdog.watch(BackupTarget.of(address));
         try {
             return open(target, address.startsWith(S3) ? address : absolute(address), create);
         } catch (RuntimeException e) {

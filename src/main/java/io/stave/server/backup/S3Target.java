@@ -192,9 +192,9 @@ final class S3Target implements BackupTarget {
                     .overrideConfiguration(timeoutsFor(length / 10))));
         } catch (BackupException e) {
             long begun = System.nanoTime();
-            Duration patience = COMPLETION_TIMEOUT.plusSeconds(length / MIN_COMPLETION_BYTES_PER_SECOND);
+            Duration timeout = COMPLETION_TIMEOUT.plusSeconds(length / MIN_COMPLETION_BYTES_PER_SECOND);
             while (list(name).stream().noneMatch(item -> item.name().equals(name) && item.length() == length)) {
-                if (!mayStillComplete(e) || System.nanoTime() - begun > patience.toNanos()) {
+                if (!mayStillComplete(e) || System.nanoTime() - begun > timeout.toNanos()) {
                     throw e;
                 }
                 LockSupport.parkNanos(POLL_INTERVAL.toNanos());

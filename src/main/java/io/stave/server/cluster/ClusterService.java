@@ -53,10 +53,10 @@ import io.stave.server.service.Procedure;
 import io.stave.server.service.PubSubMessage;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.ShardInfo;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.lang.System.Logger;
@@ -256,14 +256,14 @@ public final class ClusterService implements KeyValueService {
     }
 
     @Override
-    public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency) {
+    public CompletableFuture<Outcome> execute(ServiceTransaction transaction, Consistency consistency) {
         // The common case: hand-offs are not involved.
         boolean isPlain = transaction.onlyReads() || consistency != Consistency.ONE && handOffs.isIdle();
         return isPlain ? router.execute(transaction, consistency) : handOffs.execute(transaction, consistency);
     }
 
     @Override
-    public CompletableFuture<Outcome> executeTogether(Transaction transaction, Consistency consistency) {
+    public CompletableFuture<Outcome> executeTogether(ServiceTransaction transaction, Consistency consistency) {
         // For Redis clients, the consistency level applies only to reads.
         boolean writes = consistency == Consistency.ONE && !transaction.onlyReads();
         return router.executeTogether(transaction, writes ? Consistency.QUORUM : consistency);
@@ -343,7 +343,8 @@ public final class ClusterService implements KeyValueService {
     }
 
     @Override
-    public void listen(@Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<NamespacedKey> expired) {
+    public void listen(
+            @Nullable BiConsumer<ServiceTransaction, Outcome> applied, @Nullable Consumer<NamespacedKey> expired) {
         node.keys().listen(applied, expired, () -> List.copyOf(shards.allLocal().toList()));
     }
 

@@ -11,7 +11,7 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -73,7 +73,7 @@ public final class Follower implements AutoCloseable {
                 throw new CommandException(
                         ExitCode.FAILED, "this directory holds other data, not a copy: use an empty one");
             }
-            var unused = copy.execute(Transaction.of(new Put(MARKER, new byte[0])), Consistency.QUORUM)
+            var unused = copy.execute(ServiceTransaction.of(new Put(MARKER, new byte[0])), Consistency.QUORUM)
                     .join();
         }
         for (Namespace namespace : copy.namespaces().join()) { // the source may no longer have any keys in it

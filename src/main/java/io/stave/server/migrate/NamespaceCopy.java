@@ -15,7 +15,7 @@ import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -58,10 +58,10 @@ final class NamespaceCopy {
      * Tuning parameters.
      *
      * @param page keys per request
-     * @param patienceMillis how long to wait for the rest of a source batch, which may never complete while a cluster
-     *     key is written continuously, and for the change feed to catch up with the listing
+     * @param batchTimeoutMillis how long to wait for the rest of a source batch, which may never complete while a
+     *     cluster key is written continuously, and for the change feed to catch up with the listing
      */
-    record Tuning(int page, long patienceMillis) {}
+    record Tuning(int page, long batchTimeoutMillis) {}
 
     static final Tuning DEFAULT_TUNING = new Tuning(PAGE_KEYS, 1_000);
 
@@ -196,7 +196,7 @@ final class NamespaceCopy {
             list(from);
         } else {
             // Without a wait, the source responds immediately with everything it has.
-            boolean isLate = System.currentTimeMillis() - aheadSince >= tuning.patienceMillis;
+            boolean isLate = System.currentTimeMillis() - aheadSince >= tuning.batchTimeoutMillis;
             long most = ahead.isEmpty() ? isComplete ? waitMillis : 0 : isLate ? 0 : SHORT_WAIT_MILLIS;
             most = lagging ? Math.max(most, SHORT_WAIT_MILLIS) : most;
             follow(from, Math.min(waitMillis, most));
@@ -315,7 +315,7 @@ final class NamespaceCopy {
         lagging = page.lagging();
         long now = System.currentTimeMillis();
         boolean isWhole = !page.more() && ahead.isEmpty();
-        boolean isLate = !page.more() && !ahead.isEmpty() && asked - aheadSince >= tuning.patienceMillis;
+        boolean isLate = !page.more() && !ahead.isEmpty() && asked - aheadSince >= tuning.batchTimeoutMillis;
         // An empty response shows that nothing changed until the wait ended.
         long reached = page.entries().isEmpty() ? Math.min(now, asked + waitMillis) : asked;
         if (lagging && (isWhole || isLate)) {
@@ -406,7 +406,7 @@ final class NamespaceCopy {
         if (reached != null) {
             commands.add(new Put(record, reached.encode()));
         }
-        var unused = join(copy.execute(new Transaction(commands, List.of(), false, null), Consistency.QUORUM));
+        var unused = join(copy.execute(new ServiceTransaction(commands, List.of(), false, null), Consistency.QUORUM));
         long unusedToo = copied.addAndGet(gathered.size());
         if (reached == null) {
             gathered.clear();

@@ -143,11 +143,11 @@ final class ServerClient {
     }
 
     /** Retries a request until it succeeds or times out. A body that cannot be rewound is sent only once. */
-    private byte[] request(String method, String path, InputStream body, long length, long patience)
+    private byte[] request(String method, String path, InputStream body, long length, long retryNanos)
             throws IOException {
         long began = System.nanoTime();
         while (true) {
-            boolean last = System.nanoTime() - began >= patience || !body.markSupported();
+            boolean last = System.nanoTime() - began >= retryNanos || !body.markSupported();
             try {
                 HttpURLConnection connection = open(method, path);
                 if (!method.equals("GET")) {

@@ -8,7 +8,7 @@ import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.util.AccessException;
 import io.stave.server.util.Grant.Right;
 import io.stave.server.util.MemoryBudget.Share;

@@ -5,8 +5,8 @@ import io.stave.server.service.Command;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -127,7 +127,7 @@ final class PipelineBatch extends LoopCompletion implements BiConsumer<@Nullable
     }
 
     void start() {
-        Transaction transaction = new Transaction(commands, List.of(), false, null);
+        ServiceTransaction transaction = new ServiceTransaction(commands, List.of(), false, null);
         var unused = connection.executeTogether(transaction).whenComplete(this);
     }
 

@@ -13,8 +13,8 @@ import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.redis.resp.RespParser;
 import io.stave.server.service.KeyValueService;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.util.MemoryBudget;
 import io.stave.server.util.MemoryBudget.Share;
 import io.stave.server.util.ServerContext;
@@ -321,7 +321,7 @@ public final class RedisConnection extends ChannelInboundHandlerAdapter implemen
     }
 
     /** Submits a batch of pipelined commands to the service. */
-    CompletableFuture<Outcome> executeTogether(Transaction transaction) {
+    CompletableFuture<Outcome> executeTogether(ServiceTransaction transaction) {
         try {
             return shared.service().executeTogether(transaction, client.consistency());
         } catch (RuntimeException | OutOfMemoryError e) {

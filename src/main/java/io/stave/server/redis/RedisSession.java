@@ -14,9 +14,9 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.PubSubMessage;
 import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import io.stave.server.util.AccessException;
 import io.stave.server.util.Grant;
@@ -286,8 +286,8 @@ public class RedisSession {
                 Consistency level = consistency;
                 replies()
                         .await(
-                                made.thenCompose(
-                                        all -> service().execute(new Transaction(all, List.of(), false, null), level)),
+                                made.thenCompose(all ->
+                                        service().execute(new ServiceTransaction(all, List.of(), false, null), level)),
                                 cost,
                                 answer);
             } else {

@@ -10,7 +10,7 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.PubSubMessage;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import io.stave.server.util.MemoryBudget;
 import io.stave.server.util.MemoryBudget.Share;

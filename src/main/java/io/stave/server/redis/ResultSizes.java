@@ -5,7 +5,7 @@ import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Result;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

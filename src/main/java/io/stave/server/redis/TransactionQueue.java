@@ -5,7 +5,7 @@ import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.Command;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Procedure.Call;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

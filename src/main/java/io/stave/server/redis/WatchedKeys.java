@@ -3,7 +3,7 @@ package io.stave.server.redis;
 import io.stave.server.redis.KeyVersions.KeyVersion;
 import io.stave.server.service.Condition;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.stave.server.redis;
 
 import io.stave.server.service.Command;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +63,7 @@ final class WritePipeline {
     private boolean isInOneSlot(PendingReply<Outcome> reply, List<Command> commands) {
         try {
             if (connection.service().isSharded()) {
-                int unused = Slots.of(new Transaction(commands, List.of(), false, null));
+                int unused = Slots.of(new ServiceTransaction(commands, List.of(), false, null));
             }
         } catch (RuntimeException e) {
             reply.complete(null, e);

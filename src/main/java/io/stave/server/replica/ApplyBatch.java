@@ -13,9 +13,9 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -131,7 +131,7 @@ abstract class ApplyBatch extends KeyState {
      *
      * @return the outcome, whose versions are known after {@link Replica#commit}
      */
-    Outcome apply(Transaction transaction) {
+    Outcome apply(ServiceTransaction transaction) {
         int before = writes.size();
         firstOfTransaction = before;
         written = 0;
@@ -149,7 +149,7 @@ abstract class ApplyBatch extends KeyState {
         }
     }
 
-    private Outcome evaluate(Transaction transaction) {
+    private Outcome evaluate(ServiceTransaction transaction) {
         int place = 0;
         for (Requirement requirement : transaction.requirements()) {
             if (!requirement.condition().holds(get(requirement.key()))) {
@@ -183,7 +183,7 @@ abstract class ApplyBatch extends KeyState {
         return new Outcome(true, -1, results);
     }
 
-    private Result apply(Command command, Transaction transaction) {
+    private Result apply(Command command, ServiceTransaction transaction) {
         conditional = command.isConditional() || !transaction.requirements().isEmpty();
         updated = transaction.idempotency() == null && isCoalesced(command) ? command.key() : null;
         if (updated == null && !consumesResultsAtOnce()) {

@@ -6,8 +6,8 @@ import io.stave.server.service.Condition;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import io.stave.server.service.Value.Chunks;
 import java.util.concurrent.CompletableFuture;
@@ -83,7 +83,7 @@ abstract class ChunkedUpload implements Upload {
     }
 
     private CompletableFuture<Result> append(Command put) {
-        return log.append(Transaction.of(put)).thenApply(Outcome::result);
+        return log.append(ServiceTransaction.of(put)).thenApply(Outcome::result);
     }
 
     @Override

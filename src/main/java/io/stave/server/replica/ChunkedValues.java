@@ -12,8 +12,8 @@ import io.stave.server.service.KeyValueService.Download;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
 import io.stave.server.service.Value;
 import io.stave.server.service.Value.Chunks;
 import java.nio.ByteBuffer;
@@ -149,8 +149,8 @@ final class ChunkedValues {
                     int count = count(now, id);
                     found.put(id, count);
                     if (unused.getOrDefault(id, -1) == count) {
-                        var unusedOutcome = log.append(
-                                Transaction.of(new Command.DropChunks(NamespacedKey.ofStored(upload.value()), id)));
+                        var unusedOutcome = log.append(ServiceTransaction.of(
+                                new Command.DropChunks(NamespacedKey.ofStored(upload.value()), id)));
                     }
                 }
             }

@@ -4,8 +4,8 @@ import io.stave.server.runtime.DaemonThreads;
 import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.List;
@@ -47,7 +47,7 @@ public final class KeyEventSource implements AutoCloseable {
         long expiredUntil(long next);
     }
 
-    private volatile @Nullable BiConsumer<Transaction, Outcome> applied;
+    private volatile @Nullable BiConsumer<ServiceTransaction, Outcome> applied;
 
     private volatile @Nullable Consumer<NamespacedKey> expired;
 
@@ -61,7 +61,7 @@ public final class KeyEventSource implements AutoCloseable {
      * @param replicas supplies the current local replicas
      */
     public synchronized void listen(
-            @Nullable BiConsumer<Transaction, Outcome> ofWrites,
+            @Nullable BiConsumer<ServiceTransaction, Outcome> ofWrites,
             @Nullable Consumer<NamespacedKey> ofExpiries,
             Supplier<List<Watched>> replicas) {
         applied = ofWrites;
@@ -84,8 +84,8 @@ public final class KeyEventSource implements AutoCloseable {
     }
 
     /** Reports a durable transaction. Never throws. */
-    public void applied(Transaction transaction, Outcome outcome) {
-        BiConsumer<Transaction, Outcome> listener = applied;
+    public void applied(ServiceTransaction transaction, Outcome outcome) {
+        BiConsumer<ServiceTransaction, Outcome> listener = applied;
         if (listener != null) {
             notifySafely(() -> listener.accept(transaction, outcome));
         }

@@ -10,9 +10,9 @@ import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -119,7 +119,8 @@ final class KeyScans {
             List<Command> deletes = new ArrayList<>();
             page.items().forEach(item -> deletes.add(new Command.Delete(NamespacedKey.of(namespace, item.key()))));
             if (!deletes.isEmpty()) {
-                Outcome outcome = log.append(Transaction.clearing(deletes)).join();
+                Outcome outcome =
+                        log.append(ServiceTransaction.clearing(deletes)).join();
                 cleared += outcome.results().stream().filter(Result::done).count();
             }
             after = page.next();

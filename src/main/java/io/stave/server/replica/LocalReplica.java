@@ -8,8 +8,8 @@ import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -88,7 +88,7 @@ public final class LocalReplica extends AbstractReplica {
      *
      * @param now in epoch milliseconds; must not change until the next {@link #commit}
      */
-    public Outcome apply(Transaction transaction, long now) {
+    public Outcome apply(ServiceTransaction transaction, long now) {
         if (round == null) {
             round = new LocalApplyBatch(store, usage, now, nextVersion);
         }

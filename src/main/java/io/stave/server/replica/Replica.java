@@ -17,9 +17,9 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -184,7 +184,7 @@ public final class Replica extends AbstractReplica {
         // Leaders' clocks differ. Log time never goes back, so that expired keys stay expired.
         next = next.at(index, Math.max(next.time(), stamped.time()));
         current.at(next.time(), next.version(), stamped.notes(), next.isFollowed(next.time()));
-        Transaction transaction = stamped.transaction();
+        ServiceTransaction transaction = stamped.transaction();
         if (!next.slots().has(transaction)) {
             return Attempt.failed(moved());
         }
@@ -210,7 +210,7 @@ public final class Replica extends AbstractReplica {
     }
 
     /** The expiry of the feed mark that a transaction has written, or 0 if it wrote something else. */
-    private static long expiry(ReplicatedApplyBatch round, Transaction transaction) {
+    private static long expiry(ReplicatedApplyBatch round, ServiceTransaction transaction) {
         NamespacedKey key = transaction.commands().get(0).key();
         Value mark = ReplicaChanges.isMark(key) ? round.get(key) : null;
         return mark == null ? 0 : mark.expiry();
@@ -259,7 +259,7 @@ public final class Replica extends AbstractReplica {
      *
      * @return the error to reject it with, or null
      */
-    public @Nullable ServiceException checkQuota(Transaction transaction) {
+    public @Nullable ServiceException checkQuota(ServiceTransaction transaction) {
         if (!usage.isLimited() || transaction.commands().stream().noneMatch(usage::concerns)) {
             return null;
         }

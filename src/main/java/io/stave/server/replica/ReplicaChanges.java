@@ -17,8 +17,8 @@ import io.stave.server.service.Condition;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.KeyState.Write;
 import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -113,11 +113,11 @@ public final class ReplicaChanges {
     }
 
     /** {@return the transaction that creates the {@link #ID} if it is missing} */
-    public static Transaction identify() {
+    public static ServiceTransaction identify() {
         byte[] random = ByteBuffer.allocate(Long.BYTES)
                 .putLong(ThreadLocalRandom.current().nextLong())
                 .array();
-        return Transaction.of(new Command.Put(ID, random, null, Value.NEVER, Condition.ABSENT, false));
+        return ServiceTransaction.of(new Command.Put(ID, random, null, Value.NEVER, Condition.ABSENT, false));
     }
 
     /**
@@ -185,12 +185,12 @@ public final class ReplicaChanges {
     }
 
     /** {@return a transaction that writes a mark} */
-    public static Transaction mark() {
+    public static ServiceTransaction mark() {
         byte[] name = HexFormat.of()
                 .toHexDigits(ThreadLocalRandom.current().nextLong())
                 .getBytes(StandardCharsets.US_ASCII);
         NamespacedKey key = NamespacedKey.ofStored(concat(MARKS, name));
-        return Transaction.of(
+        return ServiceTransaction.of(
                 new Command.Put(key, new byte[0], null, Command.in(MARK_LIFETIME_MILLIS), Condition.NONE, false));
     }
 

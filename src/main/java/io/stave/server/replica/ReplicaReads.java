@@ -18,9 +18,9 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -143,7 +143,7 @@ abstract class ReplicaReads {
     }
 
     /** {@return the corrections for the records written by {@link WallClockExpiry#remember}} */
-    public List<Transaction> correct(long ofLog, Transaction remembered) {
+    public List<ServiceTransaction> correct(long ofLog, ServiceTransaction remembered) {
         return read(() -> WallClockExpiry.corrections(store(), remembered, state().times(ofLog)));
     }
 
@@ -157,11 +157,12 @@ abstract class ReplicaReads {
     }
 
     /**
-     * Executes a {@linkplain Transaction#onlyReads read-only} transaction on a consistent view of the local data.
+     * Executes a {@linkplain ServiceTransaction#onlyReads read-only} transaction on a consistent view of the local
+     * data.
      *
      * @param now the log time to use for expiry, if it is later than the last entry
      */
-    public Outcome get(Transaction reads, long now) {
+    public Outcome get(ServiceTransaction reads, long now) {
         return read(() -> {
             batches.readLock().lock();
             try {

@@ -16,9 +16,9 @@ import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -107,7 +107,7 @@ public record ReplicaState(long index, long time, Slots slots, long epoch, long 
     }
 
     /** {@return the outcome of a transaction, with its log times converted to wall-clock times} */
-    public Outcome timeOfDay(Outcome outcome, Transaction transaction) {
+    public Outcome timeOfDay(Outcome outcome, ServiceTransaction transaction) {
         return outcome.ahead(behind, transaction.commands());
     }
 

@@ -5,7 +5,7 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ public final class ReplicatedUpload extends ChunkedUpload {
     }
 
     private CompletableFuture<@Nullable Void> append(int number, byte[] piece) {
-        return pieces.append(Transaction.of(new Command.AddChunk(key, id, number, piece)))
+        return pieces.append(ServiceTransaction.of(new Command.AddChunk(key, id, number, piece)))
                 .thenApply(outcome -> {
                     if (!outcome.result().done()) {
                         throw new ServiceException(
@@ -50,7 +50,7 @@ public final class ReplicatedUpload extends ChunkedUpload {
     @Override
     void end(int chunks, boolean named) {
         if (chunks > 1 && !named) {
-            var unused = pieces.append(Transaction.of(new Command.DropChunks(key, id)));
+            var unused = pieces.append(ServiceTransaction.of(new Command.DropChunks(key, id)));
         }
     }
 }

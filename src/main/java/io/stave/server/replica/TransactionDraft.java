@@ -12,9 +12,9 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -76,7 +76,7 @@ public final class TransactionDraft extends ApplyBatch implements Procedure.Data
 
     @Override
     public Outcome execute(List<Command> commands) {
-        Transaction transaction = new Transaction(commands, List.of(), false, null);
+        ServiceTransaction transaction = new ServiceTransaction(commands, List.of(), false, null);
         if (!state.slots().has(transaction)) {
             throw new ServiceException(
                     Reason.CROSS_SLOT,
@@ -221,7 +221,7 @@ public final class TransactionDraft extends ApplyBatch implements Procedure.Data
     }
 
     /** {@return the transaction to commit, which has no commands if nothing was written} */
-    public Transaction transaction() {
-        return new Transaction(List.copyOf(changes), List.copyOf(requirements), false, null);
+    public ServiceTransaction transaction() {
+        return new ServiceTransaction(List.copyOf(changes), List.copyOf(requirements), false, null);
     }
 }

@@ -1,7 +1,7 @@
 package io.stave.server.replica;
 
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.concurrent.CompletableFuture;
 
 /** Delivers transactions to all replicas in the same order. */
@@ -9,5 +9,5 @@ import java.util.concurrent.CompletableFuture;
 public interface TransactionLog {
 
     /** Appends a transaction. Completes with its outcome once it is applied and as durable as this log makes it. */
-    CompletableFuture<Outcome> append(Transaction transaction);
+    CompletableFuture<Outcome> append(ServiceTransaction transaction);
 }

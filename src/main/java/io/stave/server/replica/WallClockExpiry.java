@@ -11,9 +11,9 @@ import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
 import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ public record WallClockExpiry(NamespacedKey key, long timeOfDay, long ofLog) {
     private static final long TOLERANCE_MILLIS = 1_000;
 
     /** {@return the absolute expiries that a transaction has set} */
-    static List<WallClockExpiry> of(Transaction transaction, Outcome outcome, ExpiryTimeBase times) {
+    static List<WallClockExpiry> of(ServiceTransaction transaction, Outcome outcome, ExpiryTimeBase times) {
         List<WallClockExpiry> all = new ArrayList<>();
         for (int i = 0; outcome.applied() && i < outcome.results().size(); i++) {
             Command command = transaction.commands().get(i);
@@ -68,13 +68,14 @@ public record WallClockExpiry(NamespacedKey key, long timeOfDay, long ofLog) {
     }
 
     /** {@return a transaction that records the absolute expiries set by another, or null if there are none} */
-    public static @Nullable Transaction remember(Transaction transaction, Outcome outcome, ExpiryTimeBase times) {
+    public static @Nullable ServiceTransaction remember(
+            ServiceTransaction transaction, Outcome outcome, ExpiryTimeBase times) {
         List<WallClockExpiry> all = of(transaction, outcome, times);
         return all.isEmpty() ? null : remember(all, times);
     }
 
-    private static Transaction remember(List<WallClockExpiry> all, ExpiryTimeBase times) {
-        return new Transaction(
+    private static ServiceTransaction remember(List<WallClockExpiry> all, ExpiryTimeBase times) {
+        return new ServiceTransaction(
                 all.stream()
                         .<Command>map(due -> new Put(
                                 due.key.due(),
@@ -97,7 +98,7 @@ public record WallClockExpiry(NamespacedKey key, long timeOfDay, long ofLog) {
      *
      * @param last the record after which to continue, or null at the end
      */
-    public record Corrections(List<Transaction> changes, byte @Nullable [] last) {}
+    public record Corrections(List<ServiceTransaction> changes, byte @Nullable [] last) {}
 
     /** {@return the start position of a scan} */
     public static byte[] beginning() {
@@ -106,7 +107,7 @@ public record WallClockExpiry(NamespacedKey key, long timeOfDay, long ofLog) {
 
     /** Computes corrections for the next batch of records. */
     static Corrections next(Stave store, byte[] after, ExpiryTimeBase times) {
-        List<Transaction> changes = new ArrayList<>();
+        List<ServiceTransaction> changes = new ArrayList<>();
         try (Range.Cursor<Entry> records = store.prefix(PREFIX).after(after).entries()) {
             for (int count = 1; records.hasNext(); count++) {
                 Entry record = records.next();
@@ -121,8 +122,8 @@ public record WallClockExpiry(NamespacedKey key, long timeOfDay, long ofLog) {
     }
 
     /** Computes corrections for the records that a transaction has written. */
-    static List<Transaction> corrections(Stave store, Transaction remembered, ExpiryTimeBase times) {
-        List<Transaction> changes = new ArrayList<>();
+    static List<ServiceTransaction> corrections(Stave store, ServiceTransaction remembered, ExpiryTimeBase times) {
+        List<ServiceTransaction> changes = new ArrayList<>();
         for (Command put : remembered.commands()) {
             Value record = ApplyBatch.read(store, put.key());
             if (record != null) {
@@ -133,10 +134,10 @@ public record WallClockExpiry(NamespacedKey key, long timeOfDay, long ofLog) {
     }
 
     private static void correct(
-            Stave store, NamespacedKey place, Value record, ExpiryTimeBase times, List<Transaction> changes) {
+            Stave store, NamespacedKey place, Value record, ExpiryTimeBase times, List<ServiceTransaction> changes) {
         ByteBuffer fields = ByteBuffer.wrap(record.bytes());
         WallClockExpiry due = new WallClockExpiry(place.subject(), fields.getLong(), fields.getLong());
-        Transaction change = due.follow(ApplyBatch.read(store, due.key), record.version(), times);
+        ServiceTransaction change = due.follow(ApplyBatch.read(store, due.key), record.version(), times);
         if (change != null) {
             changes.add(change);
         }
@@ -149,14 +150,14 @@ public record WallClockExpiry(NamespacedKey key, long timeOfDay, long ofLog) {
      * @param version the version of this record
      */
     @Nullable
-    Transaction follow(@Nullable Value value, long version, ExpiryTimeBase times) {
+    ServiceTransaction follow(@Nullable Value value, long version, ExpiryTimeBase times) {
         if (value == null || value.expiry() != ofLog) {
             // The key has since been changed. Delete only this version of the record, as a newer one may be in flight.
-            return Transaction.of(new Command.Delete(key.due(), Condition.version(version), false));
+            return ServiceTransaction.of(new Command.Delete(key.due(), Condition.version(version), false));
         }
         return Math.abs(times.of(timeOfDay) - ofLog) <= TOLERANCE_MILLIS
                 ? null
-                : new Transaction(
+                : new ServiceTransaction(
                         List.of(new SetExpiry(key, timeOfDay, SetExpiry.When.ALWAYS)),
                         List.of(new Requirement(key, Condition.version(value.version()))),
                         false,

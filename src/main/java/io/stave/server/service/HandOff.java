@@ -71,7 +71,7 @@ public record HandOff(Command write, long taken, long since, long known, boolean
     }
 
     /** {@return whether a transaction is a single unconditional write, which can be deferred} */
-    public static boolean isEligible(Transaction transaction) {
+    public static boolean isEligible(ServiceTransaction transaction) {
         if (transaction.idempotency() != null
                 || !transaction.requirements().isEmpty()
                 || transaction.commands().size() != 1) {

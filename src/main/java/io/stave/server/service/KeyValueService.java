@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.stave.CheckpointReport;
 import io.stave.Stats;
 import io.stave.StoreHealth;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -42,13 +42,13 @@ public interface KeyValueService extends AutoCloseable {
      * Applies a transaction; its outcome is durable when the future completes. At {@link Consistency#ONE} a write may
      * have been {@linkplain Result.Status#HANDED_OFF handed off} instead.
      */
-    CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency);
+    CompletableFuture<Outcome> execute(ServiceTransaction transaction, Consistency consistency);
 
     /**
      * Executes commands that were merely sent together and need no isolation. They must be in one {@linkplain #shard
      * shard}.
      */
-    default CompletableFuture<Outcome> executeTogether(Transaction transaction, Consistency consistency) {
+    default CompletableFuture<Outcome> executeTogether(ServiceTransaction transaction, Consistency consistency) {
         return execute(transaction, consistency);
     }
 
@@ -63,13 +63,13 @@ public interface KeyValueService extends AutoCloseable {
                     .add(i);
         }
         if (places.size() < 2) {
-            return executeTogether(new Transaction(commands, List.of(), false, null), consistency);
+            return executeTogether(new ServiceTransaction(commands, List.of(), false, null), consistency);
         }
         Result[] results = new Result[commands.size()];
         CompletableFuture<?>[] parts = places.values().stream()
                 .map(part -> {
                     List<Command> own = part.stream().map(commands::get).toList();
-                    return executeTogether(new Transaction(own, List.of(), false, null), consistency)
+                    return executeTogether(new ServiceTransaction(own, List.of(), false, null), consistency)
                             .thenAccept(outcome -> {
                                 for (int i = 0; i < own.size(); i++) {
                                     results[part.get(i)] = outcome.results().get(i);
@@ -178,7 +178,7 @@ public interface KeyValueService extends AutoCloseable {
      * @param expired receives each key within a second of its expiry; may be null
      */
     default void listen(
-            @Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<NamespacedKey> expired) {}
+            @Nullable BiConsumer<ServiceTransaction, Outcome> applied, @Nullable Consumer<NamespacedKey> expired) {}
 
     /** Completes all pending waits for changes, because the server is stopping. */
     default void endWaits() {}

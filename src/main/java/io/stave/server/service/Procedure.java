@@ -1,6 +1,6 @@
 package io.stave.server.service;
 
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.List;
 
 /**

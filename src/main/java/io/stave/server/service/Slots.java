@@ -76,7 +76,7 @@ public record Slots(int from, int to) {
      *
      * @throws ServiceException if they span several slots
      */
-    public static int of(Transaction transaction) {
+    public static int of(ServiceTransaction transaction) {
         int[] slot = {NO_SLOT};
         transaction.forEachKey(key -> slot[0] = same(slot[0], key));
         return slot[0];
@@ -112,7 +112,7 @@ public record Slots(int from, int to) {
     }
 
     /** {@return whether the range contains all keys of a transaction} */
-    public boolean has(Transaction transaction) {
+    public boolean has(ServiceTransaction transaction) {
         if (equals(ALL)) {
             return true;
         }

@@ -1,6 +1,6 @@
 /**
  * The interface between the protocols and the storage: {@link io.stave.server.service.KeyValueService} executes a
- * {@link io.stave.server.service.Transaction} of {@link io.stave.server.service.Command}s on keys and values.
+ * {@link io.stave.server.service.ServiceTransaction} of {@link io.stave.server.service.Command}s on keys and values.
  */
 @NullMarked
 package io.stave.server.service;

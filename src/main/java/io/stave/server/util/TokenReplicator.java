@@ -6,7 +6,7 @@ import io.stave.server.service.Condition;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -155,7 +155,8 @@ public final class TokenReplicator {
             byte[] text = String.join("\n", next).getBytes(StandardCharsets.UTF_8);
             // If another node wins the race, the next round merges with its result.
             return service.execute(
-                            Transaction.of(new Put(KEY, text, null, Value.NEVER, unchanged, false)), Consistency.QUORUM)
+                            ServiceTransaction.of(new Put(KEY, text, null, Value.NEVER, unchanged, false)),
+                            Consistency.QUORUM)
                     .thenApply(outcome -> null);
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);

@@ -65,7 +65,8 @@ final class Fingerprints {
                     case "even" -> new Key(mix(seed + i), (int) mix(seed - i));
                     case "one stripe" -> new Key(stripe | mix(seed + i) >>> SlotTable.STRIPE_BITS, i);
                     case "same high" -> new Key(seed, i);
-                    case "first home" -> new Key(stripe + 2 + i / 3, i % 3); // skips 0 and 1, which share a representation
+                    case "first home" ->
+                        new Key(stripe + 2 + i / 3, i % 3); // skips 0 and 1, which share a representation
                     case "last home" -> new Key(stripe + (1L << IN_STRIPE) - 1 - i / 2, i);
                     case "one run" -> new Key(stripe + (1L << IN_STRIPE - 1) + i, 0);
                     case "two runs" -> new Key(stripe + (1L << IN_STRIPE - 2) * (1 + i % 2) + i / 7, i);

@@ -309,8 +309,7 @@ class AppendFailureTest {
         store.close();
         directory = new GateDirectory(RealDirectory.create(path));
         store = Engine.open(directory, OPTIONS.segmentLength(4096), false);
-        store.put(
-                key(0), new byte[3980]); // fills the first mapping exactly, so no remap is pending release
+        store.put(key(0), new byte[3980]); // fills the first mapping exactly, so no remap is pending release
         int mappings = directory.mappings() - 1; // sealing frees the full segment's hint buffer
         long segments = segmentsIn(directory);
         GateDirectory.Rule rule = directory.fail(FileOp.CREATE, name -> name.startsWith("MANIFEST"), full());

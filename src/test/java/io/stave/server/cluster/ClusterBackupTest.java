@@ -27,7 +27,7 @@ import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -92,7 +92,7 @@ class ClusterBackupTest {
     }
 
     private static Result run(KeyValueService service, Command command) {
-        return service.execute(Transaction.of(command), Consistency.QUORUM)
+        return service.execute(ServiceTransaction.of(command), Consistency.QUORUM)
                 .join()
                 .result();
     }
@@ -203,7 +203,7 @@ class ClusterBackupTest {
             puts.add(new Put(key("key" + i), new byte[100], "a/b", expiry + i, Condition.NONE, false));
         }
         assertTrue(nodes.get(0)
-                .execute(new Transaction(puts, List.of(), false, null), Consistency.QUORUM)
+                .execute(new ServiceTransaction(puts, List.of(), false, null), Consistency.QUORUM)
                 .join()
                 .applied());
         divide(1);

@@ -20,7 +20,7 @@ import io.stave.server.service.Command.Put;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -201,7 +201,7 @@ class ClusterChangesTest extends TestNodes {
     }
 
     private static void write(StandaloneService server, Command command) {
-        assertTrue(server.execute(Transaction.of(command), Consistency.QUORUM)
+        assertTrue(server.execute(ServiceTransaction.of(command), Consistency.QUORUM)
                 .join()
                 .applied());
     }

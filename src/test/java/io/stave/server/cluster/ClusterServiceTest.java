@@ -7,7 +7,7 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceContract;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ class ClusterServiceTest {
         Command change = new AddToField(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[0], 1);
         try {
             return NODES.get(node)
-                    .execute(Transaction.of(change), Consistency.QUORUM)
+                    .execute(ServiceTransaction.of(change), Consistency.QUORUM)
                     .join()
                     .result()
                     .done();

@@ -12,7 +12,7 @@ import io.stave.server.service.Command;
 import io.stave.server.service.MemberState.Data;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -67,7 +67,7 @@ class ComparisonTest {
         request[request.length - 5]++;
         assertFalse(ReplicaDigestCheck.isRequest(ByteBuffer.wrap(request)));
         byte[] other = TransactionCodec.encode(
-                Transaction.of(new Command.Get(NamespacedKey.of(Namespace.DEFAULT, new byte[1]))));
+                ServiceTransaction.of(new Command.Get(NamespacedKey.of(Namespace.DEFAULT, new byte[1]))));
         assertFalse(ReplicaDigestCheck.isRequest(ByteBuffer.wrap(other)));
     }
 }

@@ -22,8 +22,8 @@ import io.stave.server.service.MemberState;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ class HandOffsTest extends TestNodes {
 
     private Result one(int node, Command command) {
         return nodes.get(node)
-                .execute(Transaction.of(command), Consistency.ONE)
+                .execute(ServiceTransaction.of(command), Consistency.ONE)
                 .join()
                 .result();
     }
@@ -179,7 +179,8 @@ class HandOffsTest extends TestNodes {
     void supersedingWriteDoesNotWaitForTheLocalDisk() {
         until(() -> nodes.get(0).acceptsHandOffs());
         Item unused = store(0).accept("a:1:2", new HandOff(put("k", "kept"), logTime(), 0, 0));
-        CompletableFuture<Outcome> next = nodes.get(0).execute(Transaction.of(put("k", "next")), Consistency.QUORUM);
+        CompletableFuture<Outcome> next =
+                nodes.get(0).execute(ServiceTransaction.of(put("k", "next")), Consistency.QUORUM);
         store(0).close();
         assertTrue(next.join().applied());
         run(0, put("k", "last"));
@@ -201,7 +202,7 @@ class HandOffsTest extends TestNodes {
         waitLong();
         assertEquals(Status.HANDED_OFF, one(2, put("k", "late")).status());
         assertFalse(nodes.get(0)
-                        .execute(Transaction.of(new Delete(key)), Consistency.QUORUM)
+                        .execute(ServiceTransaction.of(new Delete(key)), Consistency.QUORUM)
                         .join()
                         .result()
                         .version()

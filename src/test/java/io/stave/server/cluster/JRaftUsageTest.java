@@ -21,7 +21,7 @@ import io.stave.server.cluster.wire.TransferThrottle;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

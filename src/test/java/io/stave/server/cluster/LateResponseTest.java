@@ -31,9 +31,9 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +54,7 @@ class LateResponseTest {
 
     /** A leader that executes every request with increasing versions. */
     private static final class FakeLeader implements RpcProcessor<BytesValue> {
-        private final BlockingQueue<Transaction> asked = new LinkedBlockingQueue<>();
+        private final BlockingQueue<ServiceTransaction> asked = new LinkedBlockingQueue<>();
         private final StallingLink line;
         private final AtomicLong version = new AtomicLong();
 
@@ -102,8 +102,8 @@ class LateResponseTest {
                 long connecting = System.nanoTime() - begun;
 
                 long lifetime = Command.in(1_000);
-                CompletableFuture<Outcome> taken = way.execute(
-                        Transaction.of(new Command.Put(LOCK, new byte[1], null, lifetime, Condition.NONE, false)));
+                CompletableFuture<Outcome> taken = way.execute(ServiceTransaction.of(
+                        new Command.Put(LOCK, new byte[1], null, lifetime, Condition.NONE, false)));
                 leading.asked.take();
                 long held = TimeUnit.MILLISECONDS.toNanos(PeerLink.LEEWAY_MILLIS + 1) + connecting;
                 assertThrows(TimeoutException.class, () -> taken.get(held, TimeUnit.NANOSECONDS));
@@ -113,7 +113,7 @@ class LateResponseTest {
                 // Under load, the response to the renewal is late too, which triggers another renewal.
                 assertTrue(told >= 2, "the lock was not renewed");
                 assertEquals(leading.version.get(), told, "the version that the lock has now");
-                Transaction renewal = leading.asked.take();
+                ServiceTransaction renewal = leading.asked.take();
                 assertEquals(List.of(new SetExpiry(LOCK, lifetime, SetExpiry.When.ALWAYS)), renewal.commands());
                 Requirement unchanged = renewal.requirements().get(1);
                 assertEquals(LOCK, unchanged.key());

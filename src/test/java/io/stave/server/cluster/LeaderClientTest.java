@@ -31,9 +31,9 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -92,7 +92,7 @@ class LeaderClientTest {
 
     private static Reason refusal(LeaderClient leader, @Nullable Idempotency name) {
         Put put = new Put(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[1]);
-        Transaction write = new Transaction(List.of(put), List.of(), false, name);
+        ServiceTransaction write = new ServiceTransaction(List.of(put), List.of(), false, name);
         CompletionException failure = assertThrows(
                 CompletionException.class, () -> leader.execute(write).join());
         return RemoteShard.toServiceException(failure).reason();
@@ -115,7 +115,7 @@ class LeaderClientTest {
                     null);
             for (Command change : List.of(add, put)) {
                 CompletionException failure =
-                        assertThrows(CompletionException.class, () -> client.execute(Transaction.of(change))
+                        assertThrows(CompletionException.class, () -> client.execute(ServiceTransaction.of(change))
                                 .join());
                 assertEquals(
                         Reason.UNAVAILABLE,

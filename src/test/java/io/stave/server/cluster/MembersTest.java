@@ -33,7 +33,7 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
@@ -182,7 +182,7 @@ class MembersTest {
 
     private static Result run(int node, Command command) {
         return NODES.get(node)
-                .execute(Transaction.of(command), Consistency.QUORUM)
+                .execute(ServiceTransaction.of(command), Consistency.QUORUM)
                 .join()
                 .result();
     }
@@ -378,7 +378,7 @@ class MembersTest {
     void replicaThatReadsCorruptDataIsStopped() throws IOException {
         byte[] value = bytes("a value that is long enough to be found in a file");
         NODES.get(0)
-                .execute(Transaction.of(new Put(KEY, value)), Consistency.ALL)
+                .execute(ServiceTransaction.of(new Put(KEY, value)), Consistency.ALL)
                 .join();
         int damaged = 1; // not the node through which the others join
         NODES.get(damaged).close();

@@ -28,8 +28,8 @@ import io.stave.server.service.Command.Put;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ShardInfo;
-import io.stave.server.service.Transaction;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -195,7 +195,7 @@ class NodeLossTest extends TestNodes {
             until(() -> succeeds(() -> nodes.get(0).get(key, Consistency.QUORUM)));
         }
         for (int i = 0; i < 20; i++) {
-            Transaction put = Transaction.of(new Put(key("k" + i), new byte[1]));
+            ServiceTransaction put = ServiceTransaction.of(new Put(key("k" + i), new byte[1]));
             until(() -> succeeds(() -> nodes.get(0).execute(put, Consistency.QUORUM)));
         }
     }

@@ -19,9 +19,9 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -103,7 +103,7 @@ class ReplicationTest {
     @AfterEach
     void replicasAreEqual() {
         OPEN.get(0)
-                .execute(Transaction.of(new Add(counter, 0)), Consistency.ALL)
+                .execute(ServiceTransaction.of(new Add(counter, 0)), Consistency.ALL)
                 .join();
         List<String> digests;
         do { // a node may be one entry ahead, because the cluster also writes internal entries
@@ -125,7 +125,7 @@ class ReplicationTest {
 
     private static Result run(int node, Command command) {
         return OPEN.get(node)
-                .execute(Transaction.of(command), Consistency.QUORUM)
+                .execute(ServiceTransaction.of(command), Consistency.QUORUM)
                 .join()
                 .result();
     }
@@ -170,9 +170,9 @@ class ReplicationTest {
         List<CompletableFuture<Outcome>> firsts = new ArrayList<>();
         for (int i = 0; i < 600; i++) {
             ClusterService node = OPEN.get(i % NODES);
-            sums.add(node.execute(Transaction.of(new Add(counter, 1)), Consistency.QUORUM));
+            sums.add(node.execute(ServiceTransaction.of(new Add(counter, 1)), Consistency.QUORUM));
             Put first = new Put(key("k" + i / NODES), bytes("v"), null, Value.NEVER, Condition.ABSENT, false);
-            firsts.add(node.execute(Transaction.of(first), Consistency.QUORUM));
+            firsts.add(node.execute(ServiceTransaction.of(first), Consistency.QUORUM));
         }
         long[] seen = sums.stream()
                 .mapToLong(sum -> sum.join().result().number())
@@ -182,7 +182,7 @@ class ReplicationTest {
         assertEquals(
                 200, firsts.stream().filter(put -> put.join().result().done()).count());
 
-        Transaction once = new Transaction(
+        ServiceTransaction once = new ServiceTransaction(
                 List.of(new Add(counter, 1)),
                 List.of(),
                 false,
@@ -236,7 +236,7 @@ class ReplicationTest {
         List<CompletableFuture<Outcome>> adds = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             Idempotency once = new Idempotency(Namespace.of(test), bytes("id" + i), new byte[32]);
-            Transaction add = new Transaction(List.of(new Add(key("adds"), 1)), List.of(), false, once);
+            ServiceTransaction add = new ServiceTransaction(List.of(new Add(key("adds"), 1)), List.of(), false, once);
             adds.add(OPEN.get(other).execute(add, Consistency.QUORUM));
         }
         OPEN.get(leader).network().close();
@@ -248,7 +248,7 @@ class ReplicationTest {
         assertThrows(CompletionException.class, () -> past.member().upToDate().join());
         assertEquals("1", new String(past.get(counter, Consistency.ONE).join().bytes(), US_ASCII));
         assertTrue(past.count(Namespace.of(test), Consistency.ONE).join() > 0);
-        Transaction reads = new Transaction(
+        ServiceTransaction reads = new ServiceTransaction(
                 List.of(new Command.Get(counter), new Command.Get(key("none"))), List.of(), false, null);
         List<Result> results = past.execute(reads, Consistency.ONE).join().results();
         assertEquals("1", new String(results.get(0).value().bytes(), US_ASCII));
@@ -294,7 +294,7 @@ class ReplicationTest {
         assertEquals(3, node.replicas(3, 60_000).join());
         String address = OPEN.get(away).member().self().getEndpoint().toString();
         OPEN.remove(away).close();
-        CompletableFuture<Outcome> all = node.execute(Transaction.of(new Add(counter, 1)), Consistency.ALL);
+        CompletableFuture<Outcome> all = node.execute(ServiceTransaction.of(new Add(counter, 1)), Consistency.ALL);
         assertEquals(2, node.replicas(2, 60_000).join());
         assertEquals(2, node.replicas(3, 100).join());
         ServiceException missing = (ServiceException)
@@ -356,7 +356,7 @@ class ReplicationTest {
 
     @Test
     void readOnlyTransactionsAppendNoLogEntry() {
-        Transaction reads = new Transaction(
+        ServiceTransaction reads = new ServiceTransaction(
                 List.of(new Command.Get(counter), new Command.Get(key("none"))), List.of(), false, null);
         Set<String> values = new HashSet<>();
         for (int i = 0; i < 10; i++) {

@@ -28,7 +28,7 @@ import io.stave.server.service.Command.Put;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
 import io.stave.server.service.KeyValueService.Consistency;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -256,7 +256,7 @@ class ShardReplicasTest extends TestNodes {
         until(() -> !nodes.get(0).member().replica().offspring().isEmpty());
         RaftMember parent = nodes.get(0).member();
         parent.replica().close();
-        var unused = nodes.get(0).shards().home().leader().execute(Transaction.of(new Add(key("a"), 1)));
+        var unused = nodes.get(0).shards().home().leader().execute(ServiceTransaction.of(new Add(key("a"), 1)));
         until(() -> nodes.get(0).member() != parent);
         Files.delete(inTheWay);
         until(() -> has(nodes.get(0), 2));

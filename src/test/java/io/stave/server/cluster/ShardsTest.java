@@ -29,9 +29,9 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.ShardInfo;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -202,10 +202,10 @@ class ShardsTest extends TestNodes {
         } while (after != null);
         assertEquals(names.stream().sorted().toList(), listed);
 
-        Transaction together = new Transaction(
+        ServiceTransaction together = new ServiceTransaction(
                 List.of(new Put(key("{a}1"), new byte[1]), new Put(key("{a}2"), new byte[1])), List.of(), false, null);
         assertTrue(nodes.get(0).execute(together, Consistency.QUORUM).join().applied());
-        Transaction apart = new Transaction(
+        ServiceTransaction apart = new ServiceTransaction(
                 List.of(new Put(key("{a}1"), new byte[1]), new Put(key("{b}2"), new byte[1])), List.of(), false, null);
         ServiceException refusal = (ServiceException) assertThrows(
                         CompletionException.class,

@@ -25,9 +25,9 @@ import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Result.Status;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +41,7 @@ class SingleNodeTest extends TestNodes {
 
     private long put() throws Exception {
         return nodes.get(0)
-                .execute(Transaction.of(new Put(key("k"), new byte[1])), Consistency.QUORUM)
+                .execute(ServiceTransaction.of(new Put(key("k"), new byte[1])), Consistency.QUORUM)
                 .get(1, TimeUnit.MINUTES)
                 .result()
                 .version();
@@ -187,7 +187,7 @@ class SingleNodeTest extends TestNodes {
         until(() -> nodes.get(0).acceptsHandOffs()); // Implies that TTLs are stored in the log.
         put("lock", Command.in(HOUR));
         letPass(2);
-        Transaction read = Transaction.of(new Command.Get(key("lock")));
+        ServiceTransaction read = ServiceTransaction.of(new Command.Get(key("lock")));
         Outcome outcome = nodes.get(0).execute(read, Consistency.QUORUM).join();
         assertEquals(Status.ABSENT, outcome.result().status());
     }

@@ -13,8 +13,8 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -216,7 +216,7 @@ public abstract class TestNodes {
 
     long run(int node, Command command) {
         return nodes.get(node % nodes.size())
-                .execute(Transaction.of(command), Consistency.QUORUM)
+                .execute(ServiceTransaction.of(command), Consistency.QUORUM)
                 .join()
                 .result()
                 .number();
@@ -237,7 +237,7 @@ public abstract class TestNodes {
     static Result resultOnce(KeyValueService node, Command command) {
         byte[] id = UUID.randomUUID().toString().getBytes(US_ASCII);
         Idempotency once = new Idempotency(Namespace.DEFAULT, id, new byte[32]);
-        return node.execute(new Transaction(List.of(command), List.of(), false, once), Consistency.QUORUM)
+        return node.execute(new ServiceTransaction(List.of(command), List.of(), false, once), Consistency.QUORUM)
                 .join()
                 .result();
     }

@@ -21,7 +21,7 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.KeyValueService.Item;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
@@ -315,7 +315,8 @@ class NamespaceCopyTest {
 
     private void storeCursor(String cursor) {
         Put record = new Put(NamespacedKey.clusterRecord("copied/default"), ("1 " + cursor).getBytes(UTF_8));
-        var unused = store.execute(Transaction.of(record), Consistency.QUORUM).join();
+        var unused =
+                store.execute(ServiceTransaction.of(record), Consistency.QUORUM).join();
     }
 
     @Test

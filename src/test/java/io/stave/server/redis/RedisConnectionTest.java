@@ -19,8 +19,8 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
@@ -457,7 +457,7 @@ class RedisConnectionTest {
                     KeyValueService.class.getClassLoader(),
                     new Class<?>[] {KeyValueService.class},
                     (proxy, method, arguments) -> {
-                        if (!(arguments != null && arguments[0] instanceof Transaction transaction)) {
+                        if (!(arguments != null && arguments[0] instanceof ServiceTransaction transaction)) {
                             return method.invoke(store, arguments);
                         }
                         if (!(transaction.commands().get(0) instanceof Command.Get)) {

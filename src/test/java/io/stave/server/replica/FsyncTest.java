@@ -12,7 +12,7 @@ import io.stave.server.service.HandOff;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -36,7 +36,7 @@ class FsyncTest {
         Path store = files.watched(directory.resolve(durability + "/store"));
         try (StandaloneService server = StandaloneService.open(store, durability, Map.of())) {
             boolean unused = isForced();
-            assertTrue(server.execute(Transaction.of(PUT), Consistency.QUORUM)
+            assertTrue(server.execute(ServiceTransaction.of(PUT), Consistency.QUORUM)
                     .join()
                     .applied());
             return isForced();

@@ -25,11 +25,11 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -76,7 +76,7 @@ class HandOffTest {
     }
 
     /** Applies a transaction {@code time} milliseconds after the start. */
-    private Attempt<Outcome> bring(long time, Transaction transaction) {
+    private Attempt<Outcome> bring(long time, ServiceTransaction transaction) {
         byte[] entry = TransactionCodec.encode(transaction);
         TransactionCodec.stamp(entry, START + time, notes);
         Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
@@ -85,12 +85,12 @@ class HandOffTest {
         return answer;
     }
 
-    private Result at(long time, Transaction transaction) {
+    private Result at(long time, ServiceTransaction transaction) {
         return bring(time, transaction).get().result();
     }
 
     private Result at(long time, Command command) {
-        return at(time, Transaction.of(command));
+        return at(time, ServiceTransaction.of(command));
     }
 
     private static Put put(String value, long expiry, Condition condition) {
@@ -157,8 +157,8 @@ class HandOffTest {
         at(10, put("lock", Value.NEVER, Condition.ABSENT));
         refused(Refusal.CONDITIONAL, at(30, handOff(19, put("late"))));
         assertTrue(at(31, handOff(20, put("late"))).done(), "the node knew of it");
-        Transaction checked =
-                new Transaction(List.of(put("log")), List.of(new Requirement(KEY, Condition.PRESENT)), false, null);
+        ServiceTransaction checked = new ServiceTransaction(
+                List.of(put("log")), List.of(new Requirement(KEY, Condition.PRESENT)), false, null);
         at(40, checked);
         refused(Refusal.CONDITIONAL, at(50, handOff(45, new Delete(KEY))));
         at(51, put("log"));
@@ -217,8 +217,8 @@ class HandOffTest {
         List<String> digests = new ArrayList<>();
         for (int time = 4; time < 6; time++) {
             Idempotency once = new Idempotency(Namespace.DEFAULT, new byte[] {(byte) time}, new byte[32]);
-            at(time, new Transaction(List.of(new Delete(stays)), List.of(), false, once));
-            Attempt<Outcome> noted = bring(time, Transaction.of(new Put(KEY.due(), new byte[] {(byte) time})));
+            at(time, new ServiceTransaction(List.of(new Delete(stays)), List.of(), false, once));
+            Attempt<Outcome> noted = bring(time, ServiceTransaction.of(new Put(KEY.due(), new byte[] {(byte) time})));
             Path copy = directory.resolve("copy" + time);
             replica.checkpoint(copy);
             ReplicaState.inherit(copy, replica.offspring().get(0));
@@ -299,8 +299,8 @@ class HandOffTest {
     void readsSeeHandOffsThatWillBeApplied() {
         at(10, put("log"));
         for (long taken = 9; taken <= 11; taken += 2) {
-            Transaction reads =
-                    new Transaction(List.of(handOff(taken, put("late")), new Get(KEY)), List.of(), false, null);
+            ServiceTransaction reads =
+                    new ServiceTransaction(List.of(handOff(taken, put("late")), new Get(KEY)), List.of(), false, null);
             Value seen = replica.get(reads, START + 20).results().get(1).value();
             assertEquals(taken < 10 ? "log" : "late", new String(seen.bytes(), US_ASCII));
             assertEquals("log", value());
@@ -399,8 +399,8 @@ class HandOffTest {
     @Test
     void onlyUnconditionalWritesCanBeHandedOff() {
         byte[] value = new byte[1];
-        assertTrue(HandOff.isEligible(Transaction.of(new Put(KEY, value))));
-        assertTrue(HandOff.isEligible(Transaction.of(new Delete(KEY))));
+        assertTrue(HandOff.isEligible(ServiceTransaction.of(new Put(KEY, value))));
+        assertTrue(HandOff.isEligible(ServiceTransaction.of(new Delete(KEY))));
         for (Command other : List.of(
                 put("lock", Value.NEVER, Condition.ABSENT),
                 put("lock", Value.NEVER, Condition.PRESENT),
@@ -412,13 +412,15 @@ class HandOffTest {
                 new Delete(KEY, Condition.NONE, true),
                 new Command.Add(KEY, 1),
                 new Put(KEY.lastWrite(), value))) {
-            assertFalse(HandOff.isEligible(Transaction.of(other)), other::toString);
+            assertFalse(HandOff.isEligible(ServiceTransaction.of(other)), other::toString);
         }
         List<Command> one = List.of(new Put(KEY, value));
         Requirement required = new Requirement(OTHER, Condition.ABSENT);
-        assertFalse(HandOff.isEligible(new Transaction(one, List.of(required), false, null)));
-        Transaction.Idempotency once = new Transaction.Idempotency(Namespace.DEFAULT, value, new byte[32]);
-        assertFalse(HandOff.isEligible(new Transaction(one, List.of(), false, once)));
-        assertFalse(HandOff.isEligible(new Transaction(List.of(one.get(0), one.get(0)), List.of(), false, null)));
+        assertFalse(HandOff.isEligible(new ServiceTransaction(one, List.of(required), false, null)));
+        ServiceTransaction.Idempotency once =
+                new ServiceTransaction.Idempotency(Namespace.DEFAULT, value, new byte[32]);
+        assertFalse(HandOff.isEligible(new ServiceTransaction(one, List.of(), false, once)));
+        assertFalse(
+                HandOff.isEligible(new ServiceTransaction(List.of(one.get(0), one.get(0)), List.of(), false, null)));
     }
 }

@@ -17,8 +17,8 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ class LogTimeTest {
     private Path directory;
 
     private static Result apply(Replica replica, long time, Command command) {
-        byte[] entry = TransactionCodec.encode(Transaction.of(command));
+        byte[] entry = TransactionCodec.encode(ServiceTransaction.of(command));
         TransactionCodec.stamp(entry, time);
         Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
@@ -50,7 +50,7 @@ class LogTimeTest {
         try (Replica replica = new Replica(directory, unused -> new CompletableFuture<>(), Runnable::run)) {
             Result unused = apply(replica, 1_000, new Put(KEY, new byte[1], null, 2_000, Condition.NONE, false));
             assertNotNull(replica.get(KEY), "though the machine's clock is far beyond");
-            Transaction read = Transaction.of(new Get(KEY));
+            ServiceTransaction read = ServiceTransaction.of(new Get(KEY));
             assertNull(replica.get(read, 2_000).result().value(), "who reads knows that the log is behind");
             Result unusedToo = apply(replica, 2_000, new Get(OTHER));
             assertNull(replica.get(KEY));
@@ -82,7 +82,7 @@ class LogTimeTest {
             records.add(new Put(key.due(), new byte[2 * Long.BYTES]));
         }
         try (Replica replica = new Replica(directory, unused -> new CompletableFuture<>(), Runnable::run)) {
-            byte[] entry = TransactionCodec.encode(new Transaction(records, List.of(), false, null));
+            byte[] entry = TransactionCodec.encode(new ServiceTransaction(records, List.of(), false, null));
             TransactionCodec.stamp(entry, 1_000);
             Attempt<Outcome> unused = replica.apply(1, ByteBuffer.wrap(entry));
             replica.commit();

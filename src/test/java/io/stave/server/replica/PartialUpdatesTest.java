@@ -29,8 +29,8 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -81,8 +81,8 @@ class PartialUpdatesTest {
         return text.getBytes(US_ASCII);
     }
 
-    private static Transaction transaction(List<Command> commands) {
-        return new Transaction(commands, List.of(), false, null);
+    private static ServiceTransaction transaction(List<Command> commands) {
+        return new ServiceTransaction(commands, List.of(), false, null);
     }
 
     private Attempt<Outcome> apply(int flags, List<Command> commands) {
@@ -161,13 +161,13 @@ class PartialUpdatesTest {
                 unused -> new CompletableFuture<>(),
                 Runnable::run,
                 Map.of())) {
-            single.apply(Transaction.of(new Append(STRING, bytes("a"))), 1);
-            Outcome read = single.apply(Transaction.of(new Get(STRING)), 1);
-            single.apply(Transaction.of(new Append(STRING, bytes("b"))), 1);
+            single.apply(ServiceTransaction.of(new Append(STRING, bytes("a"))), 1);
+            Outcome read = single.apply(ServiceTransaction.of(new Get(STRING)), 1);
+            single.apply(ServiceTransaction.of(new Append(STRING, bytes("b"))), 1);
             List<Command> failing = List.of(new SetRange(STRING, 0, bytes("xyz")), new Delete(HASH));
-            assertFalse(single.apply(new Transaction(failing, List.of(), true, null), 1)
+            assertFalse(single.apply(new ServiceTransaction(failing, List.of(), true, null), 1)
                     .applied());
-            single.apply(Transaction.of(new Append(STRING, bytes("c"))), 1);
+            single.apply(ServiceTransaction.of(new Append(STRING, bytes("c"))), 1);
             single.commit();
             assertArrayEquals(bytes("a"), read.result().value().bytes());
             assertEquals(1, read.result().value().version());

@@ -41,11 +41,11 @@ import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
 import io.stave.server.service.Value;
 import io.stave.server.service.Value.Chunks;
 import java.io.ByteArrayInputStream;
@@ -89,7 +89,7 @@ class ReleasedFormatsTest {
     private static final Item HAND_OFF = new Item(
             "a:1:2",
             "why",
-            new Transaction(
+            new ServiceTransaction(
                     List.of(new HandOff(new Delete(K), TIME, TIME - 1, HandOff.NO_VERSION)),
                     List.of(),
                     false,
@@ -162,7 +162,7 @@ class ReleasedFormatsTest {
         return all;
     }
 
-    private static byte[] entry(Transaction transaction) {
+    private static byte[] entry(ServiceTransaction transaction) {
         byte[] encoded = TransactionCodec.encode(transaction);
         TransactionCodec.stamp(encoded, TIME);
         return encoded;
@@ -189,17 +189,17 @@ class ReleasedFormatsTest {
     void logEntries() {
         commands()
                 .forEach((name, command) ->
-                        check("entry " + name, entry(Transaction.of(command)), ReleasedFormatsTest::entryAgain));
+                        check("entry " + name, entry(ServiceTransaction.of(command)), ReleasedFormatsTest::entryAgain));
         check(
                 "entry put hash",
-                entry(Transaction.of(new Put(K, Hash.of(List.of(new Field(bytes("f"), bytes("v")))), TIME))),
+                entry(ServiceTransaction.of(new Put(K, Hash.of(List.of(new Field(bytes("f"), bytes("v")))), TIME))),
                 ReleasedFormatsTest::entryAgain);
         Set<Class<?>> shown =
                 commands().values().stream().map(Command::getClass).collect(toSet());
         assertEquals(kinds(Command.class).collect(toSet()), shown);
         check(
                 "entry with all there is",
-                entry(new Transaction(
+                entry(new ServiceTransaction(
                         List.of(new Get(K)),
                         List.of(new Requirement(K, Condition.ABSENT)),
                         true,
@@ -215,7 +215,7 @@ class ReleasedFormatsTest {
 
     @Test
     void leaderFlags() {
-        byte[] noted = entry(Transaction.of(new Get(K)));
+        byte[] noted = entry(ServiceTransaction.of(new Get(K)));
         TransactionCodec.stamp(noted, TIME, TransactionCodec.NOTES_CONDITIONS | TransactionCodec.NOTES_TIMES);
         check("entry noted", noted, bytes -> {
             TransactionCodec.Stamped stamped = TransactionCodec.decode(ByteBuffer.wrap(bytes));
@@ -288,13 +288,13 @@ class ReleasedFormatsTest {
     @Test
     void replicaRecords() {
         Idempotency once = new Idempotency(Namespace.of("n"), bytes("id"), new byte[32]);
-        Transaction add = new Transaction(List.of(new Add(K, 1)), List.of(), false, once);
+        ServiceTransaction add = new ServiceTransaction(List.of(new Add(K, 1)), List.of(), false, once);
         Path store = directory.resolve("today");
         try (Replica replica = open(store)) {
             byte[][] entries = {
                 entry(add),
-                entry(Transaction.of(new AddChunk(L, 7, 0, bytes("ab")))),
-                entry(Transaction.of(
+                entry(ServiceTransaction.of(new AddChunk(L, 7, 0, bytes("ab")))),
+                entry(ServiceTransaction.of(
                         new Put(L, bytes(""), new Chunks(7, 2), "text/plain", TIME + 9, Condition.NONE, false)))
             };
             for (int i = 0; i < entries.length; i++) {

@@ -19,9 +19,9 @@ import io.stave.server.service.Condition;
 import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
@@ -70,7 +70,7 @@ class ReplicaChangesTest {
         return new Replica(place, unused -> new CompletableFuture<>(), Runnable::run);
     }
 
-    private void append(Transaction transaction) {
+    private void append(ServiceTransaction transaction) {
         byte[] entry = TransactionCodec.encode(transaction.at(new ExpiryTimeBase(time, 0)));
         TransactionCodec.stamp(entry, time);
         log.add(entry);
@@ -144,10 +144,10 @@ class ReplicaChangesTest {
         Random random = new Random(1);
         append(ReplicaChanges.mark());
         put(1, Value.NEVER);
-        append(Transaction.of(new Delete(key(1))));
+        append(ServiceTransaction.of(new Delete(key(1))));
         put(2, Value.NEVER);
         put(3, Value.NEVER);
-        append(Transaction.of(new Delete(key(1))));
+        append(ServiceTransaction.of(new Delete(key(1))));
         TransactionCodec.stamp(log.get(5), time, TransactionCodec.NOTES_TIMES);
         try (Replica fromDisk = open(next());
                 Replica fromMemory = open(next())) {
@@ -168,10 +168,10 @@ class ReplicaChangesTest {
         Slots given = new Slots(0, Slots.of(key(1)) + 1);
         assertFalse(given.has(key(2)));
         append(ReplicaChanges.mark());
-        append(Transaction.of(new Command.Divide(2, given, List.of("a"))));
+        append(ServiceTransaction.of(new Command.Divide(2, given, List.of("a"))));
         for (int i = 0; i < 5; i++) {
             put(2, Value.NEVER);
-            append(Transaction.of(new Delete(key(2))));
+            append(ServiceTransaction.of(new Delete(key(2))));
         }
         Path made = next();
         try (Replica parent = open(next())) {
@@ -191,7 +191,7 @@ class ReplicaChangesTest {
     }
 
     private void put(int key, long expiry) {
-        append(Transaction.of(new Put(key(key), new byte[1], null, expiry, Condition.NONE, false)));
+        append(ServiceTransaction.of(new Put(key(key), new byte[1], null, expiry, Condition.NONE, false)));
     }
 
     private static List<NamespacedKey> keys(Found found) {
@@ -305,7 +305,7 @@ class ReplicaChangesTest {
         List<Path> places = new ArrayList<>(List.of(next(), next()));
         List<Replica> replicas = new ArrayList<>(List.of(open(places.get(0)), open(places.get(1))));
         try (Replica reference = open(next())) {
-            append(Transaction.of(new Put(key(0), new byte[1])));
+            append(ServiceTransaction.of(new Put(key(0), new byte[1])));
             for (int step = 0; step < 150; step++) {
                 int one = random.nextInt(replicas.size());
                 Replica replica = replicas.get(one);
@@ -326,7 +326,8 @@ class ReplicaChangesTest {
                     }
                     case 4, 5, 6 -> reader.read(replica, random);
                     case 7, 8 -> catchUp(replica, log.size() - random.nextInt(3), random);
-                    default -> append(new Transaction(List.of(random(random), random(random)), List.of(), false, null));
+                    default ->
+                        append(new ServiceTransaction(List.of(random(random), random(random)), List.of(), false, null));
                 }
                 while (states.size() <= log.size()) {
                     catchUp(reference, states.size(), new Random(0));

@@ -41,11 +41,11 @@ import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
 import io.stave.server.service.Value;
 import io.stave.server.service.Value.Chunks;
 import java.io.ByteArrayInputStream;
@@ -82,14 +82,14 @@ class ReplicaTest {
         return new Replica(directory.resolve(name), unused -> new CompletableFuture<>(), Runnable::run);
     }
 
-    private static byte[] entry(long time, Transaction transaction) {
+    private static byte[] entry(long time, ServiceTransaction transaction) {
         byte[] entry = TransactionCodec.encode(transaction);
         TransactionCodec.stamp(entry, time);
         return entry;
     }
 
     private static Attempt<Outcome> apply(Replica replica, long index, long time, Command command) {
-        Attempt<Outcome> answer = replica.apply(index, ByteBuffer.wrap(entry(time, Transaction.of(command))));
+        Attempt<Outcome> answer = replica.apply(index, ByteBuffer.wrap(entry(time, ServiceTransaction.of(command))));
         replica.commit();
         return answer;
     }
@@ -106,7 +106,7 @@ class ReplicaTest {
         for (int i = 0; i < 2; i++) {
             try (StandaloneService alone = StandaloneService.open(backup, Durability.OS, Map.of())) {
                 for (int j = 0; j < 3; j++) {
-                    long next = alone.execute(Transaction.of(new Put(KEY, new byte[1])), Consistency.QUORUM)
+                    long next = alone.execute(ServiceTransaction.of(new Put(KEY, new byte[1])), Consistency.QUORUM)
                             .join()
                             .result()
                             .version();
@@ -120,7 +120,7 @@ class ReplicaTest {
         assertEquals(0, ReplicaState.adopt(directory.resolve("empty")));
     }
 
-    private static Transaction random(Random random) {
+    private static ServiceTransaction random(Random random) {
         List<Command> commands = new ArrayList<>();
         for (int i = random.nextInt(4); i >= 0; i--) {
             NamespacedKey key = key(random.nextInt(5));
@@ -152,7 +152,7 @@ class ReplicaTest {
         Idempotency idempotency = random.nextInt(4) == 0
                 ? new Idempotency(Namespace.DEFAULT, new byte[] {(byte) random.nextInt(50)}, new byte[32])
                 : null;
-        return new Transaction(commands, requirements, random.nextBoolean(), idempotency);
+        return new ServiceTransaction(commands, requirements, random.nextBoolean(), idempotency);
     }
 
     /** One replica applies entries singly. The other uses random batches and is reopened occasionally. */
@@ -253,8 +253,9 @@ class ReplicaTest {
         List<Command> adds = IntStream.range(0, 250)
                 .<Command>mapToObj(number -> new Add(key(number), 1))
                 .toList();
-        byte[] entry = entry(1, new Transaction(adds, List.of(), false, null));
-        Transaction reads = new Transaction(List.of(new Get(key(0)), new Get(key(249))), List.of(), false, null);
+        byte[] entry = entry(1, new ServiceTransaction(adds, List.of(), false, null));
+        ServiceTransaction reads =
+                new ServiceTransaction(List.of(new Get(key(0)), new Get(key(249))), List.of(), false, null);
         try (Replica replica = open("one")) {
             replica.apply(1, ByteBuffer.wrap(entry));
             replica.commit();
@@ -288,14 +289,14 @@ class ReplicaTest {
                     apply(replica, 2, 1, new Put(KEY, new byte[80], null, 5, Condition.NONE, false));
                 }
                 assertEquals(Reason.QUOTA_EXCEEDED, replica.checkQuota(more(1)).reason());
-                assertNull(replica.checkQuota(Transaction.of(new Put(KEY, new byte[90]))));
-                assertNull(replica.checkQuota(Transaction.of(new Delete(KEY))));
+                assertNull(replica.checkQuota(ServiceTransaction.of(new Put(KEY, new byte[90]))));
+                assertNull(replica.checkQuota(ServiceTransaction.of(new Delete(KEY))));
             }
         }
     }
 
-    private static Transaction more(int number) {
-        return Transaction.of(new Put(key(number), new byte[30]));
+    private static ServiceTransaction more(int number) {
+        return ServiceTransaction.of(new Put(key(number), new byte[30]));
     }
 
     @Test
@@ -311,18 +312,18 @@ class ReplicaTest {
             assertNull(replica.checkQuota(chunk(2, 0)));
             assertNull(replica.checkQuota(chunk(2, 1)));
             assertEquals(Reason.QUOTA_EXCEEDED, replica.checkQuota(chunk(1, 1)).reason());
-            assertNull(replica.checkQuota(Transaction.of(new Command.DropChunks(KEY, 2))));
+            assertNull(replica.checkQuota(ServiceTransaction.of(new Command.DropChunks(KEY, 2))));
             assertNull(replica.checkQuota(chunk(1, 1)), "the other is given up");
             Chunks both = new Chunks(1, 2L * Value.CHUNK_LENGTH);
             assertNull(replica.checkQuota(
-                    Transaction.of(new Put(KEY, new byte[0], both, null, Value.NEVER, Condition.NONE, false))));
+                    ServiceTransaction.of(new Put(KEY, new byte[0], both, null, Value.NEVER, Condition.NONE, false))));
             assertNull(replica.checkQuota(chunk(3, 0)), "it has arrived");
             assertNull(replica.checkQuota(chunk(3, 1)));
         }
     }
 
-    private static Transaction chunk(long id, int number) {
-        return Transaction.of(new Command.AddChunk(KEY, id, number, new byte[Value.CHUNK_LENGTH]));
+    private static ServiceTransaction chunk(long id, int number) {
+        return ServiceTransaction.of(new Command.AddChunk(KEY, id, number, new byte[Value.CHUNK_LENGTH]));
     }
 
     private Replica withQuota(long bytes) {
@@ -352,7 +353,7 @@ class ReplicaTest {
     @Test
     void splitShardGetsASmallerShareOfTheQuota() {
         try (Replica replica = withQuota(100)) {
-            Transaction put = Transaction.of(new Put(KEY, new byte[70]));
+            ServiceTransaction put = ServiceTransaction.of(new Put(KEY, new byte[70]));
             int half = Slots.COUNT / 2;
             apply(
                     replica,
@@ -373,9 +374,9 @@ class ReplicaTest {
             digest[0] = 1;
             Idempotency second = new Idempotency(Namespace.DEFAULT, new byte[1], digest);
             List<Command> puts = List.of(new Put(KEY, new byte[1]));
-            replica.apply(1, ByteBuffer.wrap(entry(1, new Transaction(puts, List.of(), false, first))));
+            replica.apply(1, ByteBuffer.wrap(entry(1, new ServiceTransaction(puts, List.of(), false, first))));
             Attempt<Outcome> answer =
-                    replica.apply(2, ByteBuffer.wrap(entry(1, new Transaction(puts, List.of(), false, second))));
+                    replica.apply(2, ByteBuffer.wrap(entry(1, new ServiceTransaction(puts, List.of(), false, second))));
             assertEquals(
                     Reason.IDEMPOTENCY_KEY_REUSED,
                     assertThrows(ServiceException.class, answer::get).reason());
@@ -403,7 +404,7 @@ class ReplicaTest {
         for (boolean together : new boolean[] {false, true}) {
             try (Replica replica = open("together " + together)) {
                 Put lock = new Put(KEY, new byte[1], null, 5, Condition.NONE, false);
-                Attempt<Outcome> unused = replica.apply(1, ByteBuffer.wrap(entry(1, Transaction.of(lock))));
+                Attempt<Outcome> unused = replica.apply(1, ByteBuffer.wrap(entry(1, ServiceTransaction.of(lock))));
                 if (!together) {
                     replica.commit();
                 }
@@ -442,8 +443,8 @@ class ReplicaTest {
             String type = "t".repeat(255);
             apply(replica, 1, 1, new Put(KEY, new byte[1], type, Value.NEVER, Condition.NONE, false));
             List<Command> changes = Collections.nCopies(250_000, new SetExpiry(KEY, 9, SetExpiry.When.ALWAYS));
-            Attempt<Outcome> answer =
-                    replica.apply(2, ByteBuffer.wrap(entry(2, new Transaction(changes, List.of(), false, null))));
+            Attempt<Outcome> answer = replica.apply(
+                    2, ByteBuffer.wrap(entry(2, new ServiceTransaction(changes, List.of(), false, null))));
             replica.commit();
             assertEquals(
                     Reason.VALUE_TOO_LONG,
@@ -530,7 +531,7 @@ class ReplicaTest {
                     assertThrows(ServiceException.class, apply(replica, 5, 1, new Put(KEY, new byte[2]))::get)
                             .reason());
             assertMoved(() -> replica.get(KEY));
-            assertMoved(() -> replica.get(Transaction.of(new Get(KEY)), 0));
+            assertMoved(() -> replica.get(ServiceTransaction.of(new Get(KEY)), 0));
             assertMoved(() -> replica.count(Slots.ALL, Namespace.DEFAULT));
             assertMoved(() -> replica.clear(Slots.ALL, Namespace.DEFAULT));
             Slots own = replica.slots();

@@ -18,8 +18,8 @@ import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ class ShardMergerTest {
         Path data = directory.resolve("replica");
         try (Replica replica = new Replica(data, unused -> new CompletableFuture<>(), Runnable::run)) {
             for (int i = 0; i < commands.length; i++) {
-                byte[] entry = TransactionCodec.encode(Transaction.of(commands[i]));
+                byte[] entry = TransactionCodec.encode(ServiceTransaction.of(commands[i]));
                 TransactionCodec.stamp(entry, start + i * HOUR);
                 assertInstanceOf(Attempt.Done.class, replica.apply(1 + i, ByteBuffer.wrap(entry)));
             }

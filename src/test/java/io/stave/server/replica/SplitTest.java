@@ -19,9 +19,9 @@ import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -58,7 +58,7 @@ class SplitTest {
     /** Applies a command, with its times converted to log time as a leader would. */
     private static Result apply(Replica replica, Command command) {
         byte[] entry = TransactionCodec.encode(
-                Transaction.of(command).at(replica.state().times(NOW)));
+                ServiceTransaction.of(command).at(replica.state().times(NOW)));
         TransactionCodec.stamp(entry, NOW);
         Attempt<Outcome> answer = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();
@@ -66,7 +66,7 @@ class SplitTest {
     }
 
     private static void tick(Replica replica, long time) {
-        byte[] entry = TransactionCodec.encode(new Transaction(List.of(), List.of(), false, null));
+        byte[] entry = TransactionCodec.encode(new ServiceTransaction(List.of(), List.of(), false, null));
         TransactionCodec.stamp(entry, time);
         Attempt<Outcome> unused = replica.apply(replica.applied() + 1, ByteBuffer.wrap(entry));
         replica.commit();

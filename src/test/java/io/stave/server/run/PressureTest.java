@@ -18,9 +18,9 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.TestServices;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.util.AccessControl;
 import io.stave.server.util.MemoryBudget;
 import java.io.IOException;
@@ -106,8 +106,8 @@ class PressureTest {
         CountDownLatch go = new CountDownLatch(1);
         try (StandaloneService store = TestServices.store(() -> blocked(go));
                 AutoCloseable unused = go::countDown) {
-            Transaction put =
-                    Transaction.of(new Put(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[1 << 20]));
+            ServiceTransaction put =
+                    ServiceTransaction.of(new Put(NamespacedKey.of(Namespace.DEFAULT, new byte[1]), new byte[1 << 20]));
             List<CompletableFuture<Outcome>> taken = new ArrayList<>();
             CompletableFuture<Outcome> last = store.execute(put, Consistency.QUORUM);
             while (!last.isCompletedExceptionally()) {

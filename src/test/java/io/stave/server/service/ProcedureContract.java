@@ -93,7 +93,7 @@ public abstract class ProcedureContract {
 
     private Result write(Command command) {
         return service()
-                .execute(Transaction.of(command), Consistency.QUORUM)
+                .execute(ServiceTransaction.of(command), Consistency.QUORUM)
                 .join()
                 .result();
     }
@@ -164,7 +164,7 @@ public abstract class ProcedureContract {
                                     add(data, unnamed, 1);
                                     return increment(data, counter);
                                 })
-                                : service().execute(Transaction.of(new Add(counter, 1)), Consistency.QUORUM));
+                                : service().execute(ServiceTransaction.of(new Add(counter, 1)), Consistency.QUORUM));
             }
             all.forEach(CompletableFuture::join);
             assertEquals("200", text(counter));
@@ -180,7 +180,7 @@ public abstract class ProcedureContract {
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (int i = 0; i < 50; i++) {
             for (int j = 0; j < 10; j++) {
-                all.add(service().execute(Transaction.of(new Add(busy, 1)), Consistency.QUORUM));
+                all.add(service().execute(ServiceTransaction.of(new Add(busy, 1)), Consistency.QUORUM));
             }
             all.add(begin(List.of(busy), data -> {
                 runs.incrementAndGet();
@@ -199,7 +199,8 @@ public abstract class ProcedureContract {
         NamespacedKey two = key("two");
         List<CompletableFuture<?>> all = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            Transaction both = new Transaction(List.of(new Add(one, 1), new Add(two, -1)), List.of(), false, null);
+            ServiceTransaction both =
+                    new ServiceTransaction(List.of(new Add(one, 1), new Add(two, -1)), List.of(), false, null);
             all.add(service().execute(both, Consistency.QUORUM));
             all.add(begin(List.of(key("any")), data -> read(data, one) + " " + read(data, two))
                     .thenAccept(seen -> {

@@ -28,9 +28,9 @@ import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.KeyValueService.Upload;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction.Idempotency;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -77,10 +77,10 @@ public abstract class ServiceContract {
     }
 
     private Outcome run(List<Requirement> requirements, boolean allOrNothing, Command... commands) {
-        return run(new Transaction(List.of(commands), requirements, allOrNothing, null));
+        return run(new ServiceTransaction(List.of(commands), requirements, allOrNothing, null));
     }
 
-    private Outcome run(Transaction transaction) {
+    private Outcome run(ServiceTransaction transaction) {
         return service().execute(transaction, Consistency.QUORUM).join();
     }
 
@@ -143,7 +143,7 @@ public abstract class ServiceContract {
     void concurrentIncrementsAreNotLost() {
         List<CompletableFuture<Outcome>> sums = new ArrayList<>();
         for (int i = 0; i < 500; i++) {
-            sums.add(service().execute(Transaction.of(new Add(key, 1)), Consistency.QUORUM));
+            sums.add(service().execute(ServiceTransaction.of(new Add(key, 1)), Consistency.QUORUM));
         }
         long[] seen = sums.stream()
                 .mapToLong(sum -> sum.join().result().number())
@@ -285,7 +285,7 @@ public abstract class ServiceContract {
             Command change = i % 2 == 0
                     ? new AddToField(key, bytes("sum"), 1)
                     : new SetFields(key, false, List.of(field("field" + i, "x")));
-            changes.add(service().execute(Transaction.of(change), Consistency.QUORUM));
+            changes.add(service().execute(ServiceTransaction.of(change), Consistency.QUORUM));
         }
         changes.forEach(change -> assertTrue(change.join().result().done()));
         assertEquals(251, Hash.of(value(key)).size());
@@ -311,8 +311,8 @@ public abstract class ServiceContract {
     void idempotentRequestExecutesOnce() {
         byte[] digest = new byte[32];
         Idempotency once = new Idempotency(namespace, bytes("request"), digest);
-        Transaction add =
-                new Transaction(List.of(new Add(key, 1), put(other, "x", Condition.NONE)), List.of(), true, once);
+        ServiceTransaction add = new ServiceTransaction(
+                List.of(new Add(key, 1), put(other, "x", Condition.NONE)), List.of(), true, once);
         List<CompletableFuture<Outcome>> answers = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
             answers.add(service().execute(add, Consistency.QUORUM));
@@ -323,7 +323,7 @@ public abstract class ServiceContract {
         }
         digest[0] = 1;
         Idempotency reused = new Idempotency(namespace, bytes("request"), digest);
-        Transaction another = new Transaction(List.of(new Add(key, 5)), List.of(), true, reused);
+        ServiceTransaction another = new ServiceTransaction(List.of(new Add(key, 5)), List.of(), true, reused);
         Throwable refusal =
                 assertThrows(CompletionException.class, () -> run(another)).getCause();
         assertEquals(Reason.IDEMPOTENCY_KEY_REUSED, ((ServiceException) refusal).reason());
@@ -331,7 +331,7 @@ public abstract class ServiceContract {
         Idempotency elsewhere = new Idempotency(Namespace.DEFAULT, namespace.prefix(), digest);
         Idempotency here = new Idempotency(namespace, namespace.prefix(), new byte[32]);
         for (Idempotency name : List.of(elsewhere, here)) {
-            assertTrue(run(new Transaction(List.of(new Add(key, 1)), List.of(), true, name))
+            assertTrue(run(new ServiceTransaction(List.of(new Add(key, 1)), List.of(), true, name))
                     .applied());
         }
         assertEquals("3", text(key), "namespaces have names of their own");
@@ -340,7 +340,8 @@ public abstract class ServiceContract {
     @Test
     void repeatedCheckReturnsTheOriginalResult() {
         Idempotency once = new Idempotency(namespace, bytes("check"), new byte[32]);
-        Transaction check = new Transaction(List.of(), List.of(new Requirement(key, Condition.ABSENT)), false, once);
+        ServiceTransaction check =
+                new ServiceTransaction(List.of(), List.of(new Requirement(key, Condition.ABSENT)), false, once);
         assertTrue(run(check).applied());
         run(put(key, "value", Condition.NONE));
         assertTrue(run(check).applied());

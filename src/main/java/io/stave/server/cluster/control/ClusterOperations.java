@@ -4,8 +4,8 @@ import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.util.Endpoint;
 import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.wire.ControlClient;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 interface ClusterOperations extends ControlClient {
 
     /** Executes a transaction in a group, and completes when it is committed. */
-    CompletableFuture<Outcome> execute(int group, Transaction transaction);
+    CompletableFuture<Outcome> execute(int group, ServiceTransaction transaction);
 
     /** A fresh peer id for a replica on a node. */
     PeerId newPeerId(Endpoint node);

@@ -6,7 +6,7 @@ import io.stave.server.service.Command.Put;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -69,8 +69,8 @@ final class FeatureVersionPlanner implements Planner {
     }
 
     /** The transaction that stores a feature version. */
-    static Transaction storeVersion(int number) {
-        return new Transaction(
+    static ServiceTransaction storeVersion(int number) {
+        return new ServiceTransaction(
                 List.of(put(FIRST_KEY, Math.min(FeatureVersions.FIRST, number)), put(KEY, number)),
                 List.of(),
                 false,

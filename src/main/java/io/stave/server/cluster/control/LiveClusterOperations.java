@@ -9,8 +9,8 @@ import io.stave.server.cluster.route.Regions;
 import io.stave.server.cluster.route.Shards;
 import io.stave.server.cluster.wire.ControlPlane;
 import io.stave.server.service.KeyValueService.Consistency;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -24,7 +24,7 @@ record LiveClusterOperations(Shards shards, ControlPlane control) implements Clu
     }
 
     @Override
-    public CompletableFuture<Outcome> execute(int group, Transaction transaction) {
+    public CompletableFuture<Outcome> execute(int group, ServiceTransaction transaction) {
         CompletableFuture<Outcome> done = shards.shard(group).execute(transaction, Consistency.QUORUM);
         return group != GroupContext.HOME
                 ? done

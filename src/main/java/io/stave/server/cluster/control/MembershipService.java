@@ -35,7 +35,7 @@ import io.stave.server.service.Command.Put;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -246,7 +246,7 @@ public final class MembershipService {
         }
         Executor workers = shards.home().context().node().workers();
         return new LiveClusterOperations(shards, control)
-                .execute(GroupContext.HOME, Transaction.of(new Put(removalKey(removed), new byte[0])))
+                .execute(GroupContext.HOME, ServiceTransaction.of(new Put(removalKey(removed), new byte[0])))
                 .thenCompose(noted -> CompletableFuture.completedFuture(removed)
                         .thenComposeAsync(node -> beginRemoval(node, name, original), workers)
                         .exceptionallyCompose(failure -> CompletableFuture.failedFuture(mayLeave(failure))));

@@ -8,7 +8,7 @@ import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -90,11 +90,13 @@ sealed interface NodeStep extends Step {
         public CompletableFuture<?> execute(ClusterOperations cluster) {
             Condition unchanged = regions.version() == 0 ? Condition.ABSENT : Condition.version(regions.version());
             Put put = new Put(Regions.KEY, regions.encode(), null, Value.NEVER, unchanged, false);
-            return cluster.execute(GroupContext.HOME, Transaction.of(put)).thenAccept(outcome -> {
-                if (!outcome.result().done()) {
-                    throw new ServiceException(Reason.BUSY, "the regions are being changed concurrently; try again");
-                }
-            });
+            return cluster.execute(GroupContext.HOME, ServiceTransaction.of(put))
+                    .thenAccept(outcome -> {
+                        if (!outcome.result().done()) {
+                            throw new ServiceException(
+                                    Reason.BUSY, "the regions are being changed concurrently; try again");
+                        }
+                    });
         }
     }
 

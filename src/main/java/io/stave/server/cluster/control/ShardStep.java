@@ -15,9 +15,9 @@ import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +39,7 @@ sealed interface ShardStep extends Step {
         public CompletableFuture<Outcome> execute(ClusterOperations cluster) {
             Condition unchanged = map.version() == 0 ? Condition.ABSENT : Condition.version(map.version());
             Command put = new Command.Put(ShardMap.KEY, map.encode(), null, Value.NEVER, unchanged, false);
-            return cluster.execute(GroupContext.HOME, Transaction.of(put));
+            return cluster.execute(GroupContext.HOME, ServiceTransaction.of(put));
         }
     }
 
@@ -57,7 +57,7 @@ sealed interface ShardStep extends Step {
         public CompletableFuture<?> execute(ClusterOperations cluster) {
             List<String> names =
                     List.of(new Configuration(voters, learners).toString().split(","));
-            return cluster.execute(from, Transaction.of(new Command.Divide(into, slots, names, inherits)))
+            return cluster.execute(from, ServiceTransaction.of(new Command.Divide(into, slots, names, inherits)))
                     .thenAccept(outcome -> {
                         if (!outcome.result().done()) {
                             throw new ServiceException(
@@ -79,7 +79,7 @@ sealed interface ShardStep extends Step {
     record ForgetChild(int parent, int made) implements ShardStep {
         @Override
         public CompletableFuture<?> execute(ClusterOperations cluster) {
-            return cluster.execute(parent, Transaction.of(new Command.Delete(ChildShard.key(made))));
+            return cluster.execute(parent, ServiceTransaction.of(new Command.Delete(ChildShard.key(made))));
         }
     }
 

@@ -9,8 +9,8 @@ import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 
@@ -38,7 +38,7 @@ final class Appender {
      *
      * @param encoded the encoded transaction; its timestamp is set in place
      */
-    CompletableFuture<Attempt<Outcome>> append(byte[] encoded, Transaction transaction) {
+    CompletableFuture<Attempt<Outcome>> append(byte[] encoded, ServiceTransaction transaction) {
         if (TransactionCodec.hasExpired(encoded, context.node().clock().millis())) {
             return CompletableFuture.completedFuture(Attempt.retry());
         }
@@ -57,7 +57,7 @@ final class Appender {
             return CompletableFuture.completedFuture(Attempt.retry());
         }
         ExpiryTimeBase times = replica.state().times(stamp.after(0));
-        Transaction timed = transaction.at(times);
+        ServiceTransaction timed = transaction.at(times);
         boolean hasExpiry = timed != transaction;
         byte[] entry = hasExpiry ? TransactionCodec.encode(timed) : encoded;
         int counting = context.node().forms().has(FeatureVersions.REDIS_TRANSACTIONS)
@@ -83,7 +83,7 @@ final class Appender {
      * JRaft sends the entry to the followers through {@link RaftRpc}, and every member syncs it in
      * {@link RaftLog#appendEntries}. Once a majority has, {@link ReplicaStateMachine#onApply} completes the proposal.
      */
-    private CompletableFuture<Attempt<Outcome>> propose(byte[] entry, Transaction transaction) {
+    private CompletableFuture<Attempt<Outcome>> propose(byte[] entry, ServiceTransaction transaction) {
         Proposal proposal = new Proposal(context.node().pace());
         if (context.node().keys().hasListener()) {
             // Registered first, so that the apply thread publishes all key events, in log order.
@@ -105,7 +105,8 @@ final class Appender {
      * Confirms leadership before acknowledging a slow write with an expiry. Under another leader, or in a new shard,
      * the log time has moved on and the key may already be gone.
      */
-    private CompletableFuture<Attempt<Outcome>> confirm(Transaction transaction, Attempt<Outcome> result, Stamp stamp) {
+    private CompletableFuture<Attempt<Outcome>> confirm(
+            ServiceTransaction transaction, Attempt<Outcome> result, Stamp stamp) {
         if (!(result instanceof Attempt.Done) || !context.clock().isLate(stamp)) {
             return CompletableFuture.completedFuture(result);
         }

@@ -4,8 +4,8 @@ import io.stave.server.replica.Replica;
 import io.stave.server.replica.WallClockExpiry;
 import io.stave.server.service.Command;
 import io.stave.server.service.ExpiryTimeBase;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +35,7 @@ public final class ExpirySync {
     private static final long TOLERANCE_MILLIS = 250;
 
     private final GroupContext context;
-    private final Function<Transaction, CompletableFuture<?>> log;
+    private final Function<ServiceTransaction, CompletableFuture<?>> log;
 
     /** The offset for which corrections last started; null if this node has lost the lead since. */
     private volatile @Nullable Long correctedOffset;
@@ -44,7 +44,7 @@ public final class ExpirySync {
     private volatile byte @Nullable [] cursor;
 
     /** {@code log} appends a transaction to the group's log. */
-    public ExpirySync(GroupContext context, Function<Transaction, CompletableFuture<?>> log) {
+    public ExpirySync(GroupContext context, Function<ServiceTransaction, CompletableFuture<?>> log) {
         this.context = context;
         this.log = log;
     }
@@ -75,7 +75,7 @@ public final class ExpirySync {
         long offset = context.node().clock().millis() - context.clock().millis();
         if (Math.abs(offset - replica.state().behind()) > TOLERANCE_MILLIS) {
             byte[] record = ByteBuffer.allocate(Long.BYTES).putLong(offset).array();
-            var unused = log.apply(Transaction.of(new Command.Put(ExpiryTimeBase.BEHIND, record)));
+            var unused = log.apply(ServiceTransaction.of(new Command.Put(ExpiryTimeBase.BEHIND, record)));
         }
     }
 
@@ -84,8 +84,8 @@ public final class ExpirySync {
      *
      * @param times the conversion that was used for the transaction
      */
-    void track(Replica replica, Transaction transaction, Outcome outcome, ExpiryTimeBase times) {
-        Transaction records = WallClockExpiry.remember(transaction, outcome, times);
+    void track(Replica replica, ServiceTransaction transaction, Outcome outcome, ExpiryTimeBase times) {
+        ServiceTransaction records = WallClockExpiry.remember(transaction, outcome, times);
         if (records == null) {
             return;
         }
@@ -119,8 +119,8 @@ public final class ExpirySync {
         }
     }
 
-    private void appendAll(List<Transaction> corrections) {
-        for (Transaction correction : corrections) {
+    private void appendAll(List<ServiceTransaction> corrections) {
+        for (ServiceTransaction correction : corrections) {
             var unused = log.apply(correction);
         }
     }

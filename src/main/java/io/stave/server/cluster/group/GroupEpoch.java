@@ -13,7 +13,7 @@ import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Command.RaiseVersions;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -97,7 +97,7 @@ public final class GroupEpoch {
         if (raising.compareAndSet(false, true)) {
             Proposal raise = new Proposal(context.node().pace());
             var unused = raise.result().whenComplete((done, failure) -> raising.set(false));
-            byte[] entry = TransactionCodec.encode(Transaction.of(new RaiseVersions(epoch)));
+            byte[] entry = TransactionCodec.encode(ServiceTransaction.of(new RaiseVersions(epoch)));
             node.apply(new Task(ByteBuffer.wrap(entry), raise));
         }
         return false;

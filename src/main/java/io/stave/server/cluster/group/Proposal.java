@@ -7,7 +7,7 @@ import io.stave.server.cluster.wire.TransferThrottle;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.concurrent.CompletableFuture;
 
 /** A log entry that this node has proposed as the leader, until it is applied or JRaft gives up on it. */

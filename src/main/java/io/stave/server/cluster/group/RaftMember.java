@@ -17,8 +17,8 @@ import io.stave.server.replica.TransactionLog;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.file.Path;
@@ -395,7 +395,7 @@ public final class RaftMember implements AutoCloseable {
     }
 
     /** Appends a transaction to the log; see {@link Appender#append}. */
-    public CompletableFuture<Attempt<Outcome>> append(byte[] encoded, Transaction transaction) {
+    public CompletableFuture<Attempt<Outcome>> append(byte[] encoded, ServiceTransaction transaction) {
         return isLeader() && epoch.ensureVersionsRaised()
                 ? appender.append(encoded, transaction)
                 : CompletableFuture.completedFuture(Attempt.retry());

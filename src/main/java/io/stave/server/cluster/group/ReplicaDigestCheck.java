@@ -14,9 +14,9 @@ import io.stave.server.service.MemberState.Data;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.nio.ByteBuffer;
@@ -44,7 +44,7 @@ public final class ReplicaDigestCheck {
      * The trigger entry. It has no commands and a condition that always holds, so a release that does not recognize it
      * applies it as a no-op.
      */
-    public static final Transaction REQUEST = new Transaction(
+    public static final ServiceTransaction REQUEST = new ServiceTransaction(
             List.of(),
             List.of(new Requirement(
                     NamespacedKey.of(Namespace.DEFAULT, "compare the replicas".getBytes(StandardCharsets.US_ASCII)),

@@ -20,8 +20,8 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -145,7 +145,7 @@ public final class HandOffDelivery implements AutoCloseable {
             throw new ServiceException(Reason.UNAVAILABLE, id + " has expired and can only be dropped");
         }
         CompletableFuture<?> done = apply
-                ? router.execute(Transaction.of(late.write()), Consistency.QUORUM)
+                ? router.execute(ServiceTransaction.of(late.write()), Consistency.QUORUM)
                 : CompletableFuture.completedFuture(null);
         return done.thenApplyAsync(
                 written -> {

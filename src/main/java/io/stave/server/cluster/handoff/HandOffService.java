@@ -21,8 +21,8 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -95,7 +95,7 @@ public final class HandOffService implements AutoCloseable {
     }
 
     /** Executes a write. At {@link Consistency#ONE}, falls back to a hand-off if the leader is unreachable. */
-    public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency) {
+    public CompletableFuture<Outcome> execute(ServiceTransaction transaction, Consistency consistency) {
         if (consistency != Consistency.ONE
                 || !node.handOffs().isSupported()
                 || !isMember.getAsBoolean()
@@ -127,7 +127,7 @@ public final class HandOffService implements AutoCloseable {
      * Executes a write through the log. A pending hand-off for the key is then dropped as superseded, not rejected as
      * late.
      */
-    private CompletableFuture<Outcome> executeInLog(Transaction transaction, Consistency consistency) {
+    private CompletableFuture<Outcome> executeInLog(ServiceTransaction transaction, Consistency consistency) {
         if (isIdle() || !HandOff.isEligible(transaction)) {
             return router.execute(transaction, consistency);
         }

@@ -16,8 +16,8 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -65,7 +65,7 @@ public final class HandOffStore implements AutoCloseable {
      * @param refusal why it was rejected; empty while it is pending
      * @param transaction delivers it to the log. It is idempotent, however often and from whichever node it is sent
      */
-    public record Item(String node, String refusal, Transaction transaction) {
+    public record Item(String node, String refusal, ServiceTransaction transaction) {
 
         private static final byte FORMAT = 1;
 
@@ -81,7 +81,7 @@ public final class HandOffStore implements AutoCloseable {
                     .putLong(ThreadLocalRandom.current().nextLong())
                     .array();
             Idempotency once = new Idempotency(Namespace.DEFAULT, id, new byte[DIGEST_LENGTH]);
-            return new Item(node, "", new Transaction(List.of(write), List.of(), false, once));
+            return new Item(node, "", new ServiceTransaction(List.of(write), List.of(), false, once));
         }
 
         public HandOff write() {
@@ -101,7 +101,7 @@ public final class HandOffStore implements AutoCloseable {
         public Item at(long taken, boolean sure) {
             HandOff moved = write().at(taken, sure);
             return new Item(
-                    node, refusal, new Transaction(List.of(moved), List.of(), false, transaction.idempotency()));
+                    node, refusal, new ServiceTransaction(List.of(moved), List.of(), false, transaction.idempotency()));
         }
 
         private byte[] name() {
@@ -145,7 +145,7 @@ public final class HandOffStore implements AutoCloseable {
             HandOff write =
                     new HandOff(new Command.Delete(write().key()), write().taken(), write().since(), write().known());
             return new Item(
-                    node, IS_DONE, new Transaction(List.of(write), List.of(), false, transaction.idempotency()));
+                    node, IS_DONE, new ServiceTransaction(List.of(write), List.of(), false, transaction.idempotency()));
         }
 
         private byte kind() {

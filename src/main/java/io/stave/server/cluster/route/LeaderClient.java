@@ -18,8 +18,8 @@ import io.stave.server.service.Attempt;
 import io.stave.server.service.ExpiryTimeBase;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
@@ -106,11 +106,11 @@ public final class LeaderClient {
     }
 
     /** Applies a transaction at most once. Fails with {@link Reason#OUTCOME_UNKNOWN} if it may have been applied. */
-    public CompletableFuture<Outcome> execute(Transaction transaction) {
+    public CompletableFuture<Outcome> execute(ServiceTransaction transaction) {
         return execute(transaction, Deadline.ofRequest(machine));
     }
 
-    CompletableFuture<Outcome> execute(Transaction transaction, Deadline deadline) {
+    CompletableFuture<Outcome> execute(ServiceTransaction transaction, Deadline deadline) {
         return admit(
                 transaction,
                 (entry, sent) -> transaction.isIdempotent()
@@ -122,14 +122,14 @@ public final class LeaderClient {
      * Applies an unconditional write that the caller will hand off if the group is unreachable. Once this has failed,
      * no leader accepts the write any more, even if the network still delivers it.
      */
-    CompletableFuture<Outcome> executeOrGiveUp(Transaction write, Deadline deadline) {
+    CompletableFuture<Outcome> executeOrGiveUp(ServiceTransaction write, Deadline deadline) {
         return admit(write, (entry, sent) -> new IdempotentWrite(entry, sent, true).send(deadline));
     }
 
     /** Encodes a transaction and sends it, unless it is too long or too many are pending. */
     private CompletableFuture<Outcome> admit(
-            Transaction transaction, BiFunction<byte[], Transaction, CompletableFuture<Outcome>> send) {
-        Transaction sent;
+            ServiceTransaction transaction, BiFunction<byte[], ServiceTransaction, CompletableFuture<Outcome>> send) {
+        ServiceTransaction sent;
         try {
             sent = compatible(transaction);
         } catch (ServiceException e) {
@@ -158,11 +158,11 @@ public final class LeaderClient {
     }
 
     /** Rewrites a transaction for the feature version that every node supports. */
-    private Transaction compatible(Transaction transaction) {
+    private ServiceTransaction compatible(ServiceTransaction transaction) {
         if (node.forms().has(FeatureVersions.HASHES)) {
             return transaction;
         }
-        Transaction known = transaction.forStringOnlyNodes();
+        ServiceTransaction known = transaction.forStringOnlyNodes();
         return node.forms().has(FeatureVersions.LIFETIMES) ? known : known.at(new ExpiryTimeBase(clock.millis(), 0));
     }
 
@@ -185,7 +185,8 @@ public final class LeaderClient {
     }
 
     /** Makes one attempt, locally or on the node that is believed to be the leader. */
-    private CompletableFuture<Attempt<Outcome>> sendToLeader(byte[] entry, Transaction transaction, long millis) {
+    private CompletableFuture<Attempt<Outcome>> sendToLeader(
+            byte[] entry, ServiceTransaction transaction, long millis) {
         PeerId leader = leads.get();
         if (leader == null) {
             return CompletableFuture.completedFuture(Attempt.retry());
@@ -213,7 +214,7 @@ public final class LeaderClient {
     }
 
     private CompletableFuture<Attempt<Outcome>> forward(
-            Endpoint leader, byte[] entry, Transaction transaction, long millis) {
+            Endpoint leader, byte[] entry, ServiceTransaction transaction, long millis) {
         ByteString request = UnsafeByteOperations.unsafeWrap(entry);
         long sent = machine.nanos();
         return client.send(leader, ShardClient.WRITE, request, millis, !transaction.hasTimes())
@@ -244,7 +245,8 @@ public final class LeaderClient {
     }
 
     /** Restarts the TTLs of a write that was sent at a time of {@link NodeHost#nanos}, and whose reply was delayed. */
-    private CompletableFuture<Attempt<Outcome>> renew(Transaction transaction, Attempt<Outcome> late, long sent) {
+    private CompletableFuture<Attempt<Outcome>> renew(
+            ServiceTransaction transaction, Attempt<Outcome> late, long sent) {
         Renewal renewal = late instanceof Attempt.Done<Outcome> done ? Renewal.of(transaction, done.value()) : null;
         if (renewal == null) {
             return CompletableFuture.completedFuture(late);
@@ -258,7 +260,7 @@ public final class LeaderClient {
         if (renewal.isEmpty()) {
             return CompletableFuture.completedFuture(renewal.outcome(List.of()));
         }
-        Transaction restart = renewal.transaction();
+        ServiceTransaction restart = renewal.transaction();
         CompletableFuture<Outcome> executed = retry(
                 Deadline.in(RENEWAL_MILLIS, machine),
                 () -> sendToLeader(TransactionCodec.encode(restart), restart, ATTEMPT_TIMEOUT_MILLIS));
@@ -278,7 +280,7 @@ public final class LeaderClient {
     /** A write that is harmless to apply twice, and so is also retried when its outcome is unknown. */
     private final class IdempotentWrite {
         private final byte[] entry;
-        private final Transaction transaction;
+        private final ServiceTransaction transaction;
         private final boolean givesUp;
 
         /** The error of the last attempt with an unknown outcome, or of a later one that was evaluated. */
@@ -287,7 +289,7 @@ public final class LeaderClient {
         /** If {@link #givesUp}: until when a leader may still accept an attempt whose outcome is unknown. */
         private volatile long inFlightUntil;
 
-        IdempotentWrite(byte[] entry, Transaction transaction, boolean givesUp) {
+        IdempotentWrite(byte[] entry, ServiceTransaction transaction, boolean givesUp) {
             this.entry = entry;
             this.transaction = transaction;
             this.givesUp = givesUp;

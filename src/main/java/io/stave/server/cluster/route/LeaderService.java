@@ -10,8 +10,8 @@ import io.stave.server.replica.procedures.ProcedureLocks;
 import io.stave.server.service.Attempt;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -64,7 +64,7 @@ public final class LeaderService {
     }
 
     /** Checks the quota and appends a transaction to the log. */
-    CompletableFuture<Attempt<Outcome>> accept(byte[] entry, Transaction transaction) {
+    CompletableFuture<Attempt<Outcome>> accept(byte[] entry, ServiceTransaction transaction) {
         RaftMember here = member.get();
         ServiceException refusal = here.isLeader() ? here.replica().checkQuota(transaction) : null;
         if (refusal != null) {
@@ -114,7 +114,7 @@ public final class LeaderService {
             return isUpToDate().thenApply(is -> is ? YES : ByteString.EMPTY);
         }
         byte[] entry = request.toByteArray();
-        Transaction transaction;
+        ServiceTransaction transaction;
         try {
             transaction = TransactionCodec.read(entry);
         } catch (ServiceException e) {

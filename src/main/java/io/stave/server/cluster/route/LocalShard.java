@@ -21,9 +21,9 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -46,7 +46,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     private static final int UNREADY_MILLIS = 3_000;
 
     /** A no-op entry that carries the current log time to all replicas. */
-    private static final Transaction TICK = new Transaction(List.of(), List.of(), false, null);
+    private static final ServiceTransaction TICK = new ServiceTransaction(List.of(), List.of(), false, null);
 
     private final GroupContext context;
     private final Runnable check;
@@ -206,7 +206,8 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     /** The value that a key will have once a hand-off is applied, according to the local replica. */
     public CompletableFuture<@Nullable Value> get(HandOff handOff) {
         NamespacedKey key = handOff.key();
-        Transaction reads = new Transaction(List.of(handOff, new Command.Get(key)), List.of(), false, null);
+        ServiceTransaction reads =
+                new ServiceTransaction(List.of(handOff, new Command.Get(key)), List.of(), false, null);
         return readLocal(replica -> Router.recordLocation(
                 replica.get(reads, safeNow()).results().get(1).value(), this, key));
     }
@@ -236,7 +237,8 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     }
 
     @Override
-    public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency, Deadline deadline) {
+    public CompletableFuture<Outcome> execute(
+            ServiceTransaction transaction, Consistency consistency, Deadline deadline) {
         if (transaction.onlyReads()) {
             // A consistent multi-key read may block on disk I/O, which the event loops must not.
             return consistency == Consistency.ONE
@@ -246,7 +248,8 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
         return turns.afterScripts(transaction, () -> write(transaction, consistency, deadline));
     }
 
-    private CompletableFuture<Outcome> write(Transaction transaction, Consistency consistency, Deadline deadline) {
+    private CompletableFuture<Outcome> write(
+            ServiceTransaction transaction, Consistency consistency, Deadline deadline) {
         if (consistency == Consistency.ONE) {
             return toLeader.executeOrGiveUp(transaction, deadline);
         }
@@ -300,7 +303,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
         }
 
         @Override
-        public CompletableFuture<Outcome> execute(Transaction transaction) {
+        public CompletableFuture<Outcome> execute(ServiceTransaction transaction) {
             return transaction.onlyReads()
                     ? get(transaction, Deadline.ofRequest(machine()))
                     : toLeader.execute(transaction, Deadline.ofRequest(machine()));
@@ -308,7 +311,7 @@ public final class LocalShard implements ShardHandle, KeyEventSource.Watched, Au
     }
 
     /** Reads need no log entry, unless one is required to expire a key. */
-    private CompletableFuture<Outcome> get(Transaction reads, Deadline deadline) {
+    private CompletableFuture<Outcome> get(ServiceTransaction reads, Deadline deadline) {
         return upToDate(deadline).thenCompose(replica -> {
             Outcome outcome = replica.get(reads, 0);
             boolean isOver = outcome.results().stream().anyMatch(result -> isExpired(result.value(), this::now))

@@ -19,8 +19,8 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -76,12 +76,13 @@ public final class RemoteShard implements ShardHandle {
 
     @Override
     public CompletableFuture<@Nullable Value> get(NamespacedKey key, Consistency consistency, Deadline deadline) {
-        return execute(Transaction.of(new Command.Get(key)), consistency, deadline)
+        return execute(ServiceTransaction.of(new Command.Get(key)), consistency, deadline)
                 .thenApply(outcome -> outcome.result().value());
     }
 
     @Override
-    public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency, Deadline deadline) {
+    public CompletableFuture<Outcome> execute(
+            ServiceTransaction transaction, Consistency consistency, Deadline deadline) {
         if (transaction.onlyReads()) {
             byte[] encoded = TransactionCodec.encode(transaction);
             ServiceException tooLong = LeaderClient.tooLong(encoded);

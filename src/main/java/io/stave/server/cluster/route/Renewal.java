@@ -6,9 +6,9 @@ import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.Condition;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,20 +27,20 @@ final class Renewal {
     /** The leader's clock may run faster than this node's by one part in this many. */
     private static final int CLOCK_DRIFT = 1_000;
 
-    private final Transaction written;
+    private final ServiceTransaction written;
     private final Outcome late;
 
     /** The indexes of the commands whose keys are renewed. */
     private final List<Integer> places;
 
-    private Renewal(Transaction written, Outcome late, List<Integer> places) {
+    private Renewal(ServiceTransaction written, Outcome late, List<Integer> places) {
         this.written = written;
         this.late = late;
         this.places = places;
     }
 
     /** {@return the renewal that a delayed outcome needs; null if the transaction has set no TTL} */
-    static @Nullable Renewal of(Transaction transaction, Outcome late) {
+    static @Nullable Renewal of(ServiceTransaction transaction, Outcome late) {
         Map<NamespacedKey, Integer> last = new LinkedHashMap<>();
         for (int i = 0; late.applied() && i < late.results().size(); i++) {
             Result result = late.results().get(i);
@@ -60,7 +60,7 @@ final class Renewal {
     }
 
     /** Renews all keys, or none if one has changed. */
-    Transaction transaction() {
+    ServiceTransaction transaction() {
         List<Command> commands = new ArrayList<>();
         List<Requirement> unchanged = new ArrayList<>();
         for (int place : places) {
@@ -70,7 +70,7 @@ final class Renewal {
             unchanged.add(new Requirement(
                     command.key(), Condition.version(late.results().get(place).version())));
         }
-        return new Transaction(commands, unchanged, true, null);
+        return new ServiceTransaction(commands, unchanged, true, null);
     }
 
     /**

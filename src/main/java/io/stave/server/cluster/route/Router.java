@@ -18,9 +18,9 @@ import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -65,23 +65,23 @@ public final class Router {
         });
     }
 
-    public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency) {
+    public CompletableFuture<Outcome> execute(ServiceTransaction transaction, Consistency consistency) {
         return retryIfMoved(deadline -> execute(shardOf(transaction), transaction, consistency, deadline));
     }
 
     /** Executes at {@code quorum} with a shorter deadline, for a write that goes stale while it waits for a leader. */
-    public CompletableFuture<Outcome> executeWithin(long millis, Transaction transaction) {
+    public CompletableFuture<Outcome> executeWithin(long millis, ServiceTransaction transaction) {
         return retryIfMoved(
                 deadline -> execute(shardOf(transaction), transaction, Consistency.QUORUM, deadline.within(millis)));
     }
 
-    private ShardHandle shardOf(Transaction transaction) {
+    private ShardHandle shardOf(ServiceTransaction transaction) {
         ShardMap map = shards.map();
         return map.isSharded() ? shards.shard(map.of(Slots.of(transaction))) : shards.home();
     }
 
     private static CompletableFuture<Outcome> execute(
-            ShardHandle shard, Transaction transaction, Consistency consistency, Deadline deadline) {
+            ShardHandle shard, ServiceTransaction transaction, Consistency consistency, Deadline deadline) {
         return shard.execute(transaction, consistency, deadline).thenApply(outcome -> {
             int place = 0;
             for (Result result : outcome.results()) {
@@ -103,7 +103,7 @@ public final class Router {
     }
 
     /** Executes commands that may span slots, but that the caller believes to be in one shard. */
-    public CompletableFuture<Outcome> executeTogether(Transaction transaction, Consistency consistency) {
+    public CompletableFuture<Outcome> executeTogether(ServiceTransaction transaction, Consistency consistency) {
         if (!shards.map().isSharded()) {
             return execute(transaction, consistency);
         }
@@ -269,7 +269,10 @@ public final class Router {
                 .collect(groupingBy(this::shardNumber, mapping(Command.Delete::new, toList())));
         CompletableFuture<?>[] deletes = byShard.entrySet().stream()
                 .map(part -> shards.shard(part.getKey())
-                        .execute(new Transaction(part.getValue(), List.of(), false, null), Consistency.QUORUM, deadline)
+                        .execute(
+                                new ServiceTransaction(part.getValue(), List.of(), false, null),
+                                Consistency.QUORUM,
+                                deadline)
                         .thenAccept(outcome -> cleared.add(
                                 outcome.results().stream().filter(Result::done).count())))
                 .toArray(CompletableFuture<?>[]::new);

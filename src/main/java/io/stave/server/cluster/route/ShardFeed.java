@@ -16,7 +16,7 @@ import io.stave.server.service.ChangedKeys;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
 import java.util.Collections;

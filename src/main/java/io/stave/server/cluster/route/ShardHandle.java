@@ -9,8 +9,8 @@ import io.stave.server.service.KeyValueService.Download;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,10 +28,10 @@ public interface ShardHandle {
      * A write at {@link Consistency#ONE} is abandoned if the shard is unreachable, so that {@link HandOffService} can
      * take over.
      */
-    CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency, Deadline deadline);
+    CompletableFuture<Outcome> execute(ServiceTransaction transaction, Consistency consistency, Deadline deadline);
 
     /** Executes an internal transaction with the default deadline. */
-    default CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency) {
+    default CompletableFuture<Outcome> execute(ServiceTransaction transaction, Consistency consistency) {
         return execute(transaction, consistency, Deadline.ofRequest(machine()));
     }
 

@@ -181,7 +181,7 @@ public final class PeerServer implements RpcServer {
                             && ControlPlane.name(asked).equals(ControlPlane.JOIN)
                             && frame.address()
                                     .isEmpty())) { // otherwise an unauthenticated client could make this node connect
-                                                   // anywhere
+                // anywhere
                 throw new IOException("a client without a certificate may only send a join request");
             }
             if (!names.isEmpty() && !(request instanceof Struct) && !network.isSameEpoch(names)) {

@@ -15,7 +15,7 @@ import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
-import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Idempotency;
 import io.stave.server.service.Value;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -39,9 +39,9 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import io.stave.server.util.Grant.Right;
 import io.stave.server.util.ServerContext;
@@ -277,12 +277,13 @@ public final class GrpcStore {
             Consumer<Result> next) {
         execute(
                 call,
-                new Transaction(List.of(command), List.of(), false, once),
+                new ServiceTransaction(List.of(command), List.of(), false, once),
                 consistency,
                 outcome -> next.accept(outcome.result()));
     }
 
-    private void execute(GrpcCall call, Transaction transaction, Consistency consistency, Consumer<Outcome> next) {
+    private void execute(
+            GrpcCall call, ServiceTransaction transaction, Consistency consistency, Consumer<Outcome> next) {
         call.exchange().callWithRetry(() -> shared.service().execute(transaction, consistency), next);
     }
 
@@ -352,7 +353,8 @@ public final class GrpcStore {
                             results -> answer(call, operations, results, consistency));
             return;
         }
-        Transaction transaction = new Transaction(operations.commands(), operations.requirements(), false, once);
+        ServiceTransaction transaction =
+                new ServiceTransaction(operations.commands(), operations.requirements(), false, once);
         execute(call, transaction, consistency, outcome -> {
             if (!outcome.applied()) {
                 throw operations.failed(outcome.failed());

@@ -14,7 +14,7 @@ import io.stave.server.service.Command;
 import io.stave.server.service.Condition;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;

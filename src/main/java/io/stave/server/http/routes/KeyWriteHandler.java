@@ -16,8 +16,8 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
 import io.stave.server.service.Value;
 import io.stave.server.util.ServerContext;
 import io.vertx.core.http.HttpHeaders;
@@ -145,7 +145,7 @@ public final class KeyWriteHandler {
                     condition,
                     false,
                     isHash ? Value.Type.HASH : Value.Type.STRING);
-            Transaction transaction = new Transaction(List.of(put), List.of(), false, idempotency);
+            ServiceTransaction transaction = new ServiceTransaction(List.of(put), List.of(), false, idempotency);
             exchange.callWithRetry(
                     () -> shared.service().execute(transaction, consistency), outcome -> answer(outcome.result()));
         }
@@ -201,7 +201,7 @@ public final class KeyWriteHandler {
         Idempotency idempotency = idempotencyKey == null
                 ? null
                 : idempotency(namespace, idempotencyKey, "DELETE", key.bytes(), bytes(Preconditions.text(exchange)));
-        Transaction transaction = new Transaction(List.of(delete), List.of(), false, idempotency);
+        ServiceTransaction transaction = new ServiceTransaction(List.of(delete), List.of(), false, idempotency);
         exchange.callWithRetry(() -> shared.service().execute(transaction, consistency), outcome -> {
             Result result = outcome.result();
             if (result.status() == Result.Status.HANDED_OFF) {

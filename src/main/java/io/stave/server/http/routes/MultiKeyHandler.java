@@ -17,9 +17,9 @@ import io.stave.server.service.KeyValueService.Page;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import io.stave.server.util.ServerContext;
 import io.vertx.core.http.HttpHeaders;
@@ -213,7 +213,8 @@ public final class MultiKeyHandler {
             return;
         }
         Idempotency idempotency = name == null ? null : KeyWriteHandler.idempotency(namespace, name, "POST", body);
-        Transaction transaction = new Transaction(batch.commands(), batch.requirements(), false, idempotency);
+        ServiceTransaction transaction =
+                new ServiceTransaction(batch.commands(), batch.requirements(), false, idempotency);
         exchange.callWithRetry(() -> shared.service().execute(transaction, consistency), outcome -> {
             if (!outcome.applied()) {
                 throw batch.failed(outcome.failed());
@@ -238,7 +239,7 @@ public final class MultiKeyHandler {
             KeyValueService service, List<Command> commands, Consistency consistency) {
         Consistency level = consistency == Consistency.ONE ? Consistency.QUORUM : consistency;
         List<CompletableFuture<Outcome>> outcomes = commands.stream()
-                .map(command -> service.execute(Transaction.of(command), level))
+                .map(command -> service.execute(ServiceTransaction.of(command), level))
                 .toList();
         return CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> outcomes.stream()

@@ -22,8 +22,8 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.PubSubMessage;
 import io.stave.server.service.Result;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -141,7 +141,7 @@ public final class KeyspaceNotifier {
         }
         byte[] text = letters.getBytes(StandardCharsets.US_ASCII);
         Command write = letters.isEmpty() ? new Delete(SETTING) : new Put(SETTING, text);
-        return store.execute(Transaction.of(write), Consistency.QUORUM).whenComplete((done, failure) -> {
+        return store.execute(ServiceTransaction.of(write), Consistency.QUORUM).whenComplete((done, failure) -> {
             synchronized (this) {
                 pendingChanges--;
                 epoch++;
@@ -178,7 +178,7 @@ public final class KeyspaceNotifier {
         enabledFlags = letters;
     }
 
-    private void applied(Transaction transaction, Outcome outcome) {
+    private void applied(ServiceTransaction transaction, Outcome outcome) {
         if (transaction.isClearing()) {
             return; // Redis publishes no event for the keys that FLUSHDB removes.
         }

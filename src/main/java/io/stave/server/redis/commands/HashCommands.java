@@ -19,7 +19,7 @@ import io.stave.server.service.HashCommand.SetFields;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.NumericValues;
 import io.stave.server.service.Result;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.math.BigDecimal;
 import java.util.ArrayList;

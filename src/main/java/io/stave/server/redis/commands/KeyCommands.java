@@ -18,7 +18,7 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.NumericValues;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import io.stave.server.util.Grant.Right;
 import java.util.ArrayList;

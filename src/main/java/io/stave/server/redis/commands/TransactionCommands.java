@@ -10,9 +10,9 @@ import io.stave.server.redis.resp.ReplyException;
 import io.stave.server.redis.scripts.ScriptTransaction;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.util.Grant.Right;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -122,6 +122,6 @@ final class TransactionCommands {
         }
         return queue.commands().isEmpty() && watched.isEmpty()
                 ? CompletableFuture.completedFuture(EMPTY_OUTCOME)
-                : service.execute(new Transaction(queue.commands(), watched, false, null), Consistency.QUORUM);
+                : service.execute(new ServiceTransaction(queue.commands(), watched, false, null), Consistency.QUORUM);
     }
 }

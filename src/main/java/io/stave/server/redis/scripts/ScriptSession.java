@@ -13,7 +13,7 @@ import io.stave.server.redis.resp.RespOutput;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.util.AccessException;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;

@@ -15,9 +15,9 @@ import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Value;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -91,7 +91,8 @@ public final class ScriptTransaction {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             out.writeByte(FORMAT);
-            LengthPrefixed.write(TransactionCodec.encode(new Transaction(queue.commands(), watched, false, null)), out);
+            LengthPrefixed.write(
+                    TransactionCodec.encode(new ServiceTransaction(queue.commands(), watched, false, null)), out);
             out.writeInt(queue.scripts().size());
             for (QueuedScript script : queue.scripts()) {
                 out.writeInt(script.commandsBefore());
@@ -129,7 +130,7 @@ public final class ScriptTransaction {
     }
 
     private Outcome run(ByteBuffer in, UnaryOperator<byte[]> scripts) {
-        Transaction plain = TransactionCodec.read(LengthPrefixed.read(in));
+        ServiceTransaction plain = TransactionCodec.read(LengthPrefixed.read(in));
         for (int i = 0; i < plain.requirements().size(); i++) {
             Requirement watched = plain.requirements().get(i);
             Outcome found = data.execute(List.of(new Command.Get(watched.key())));

@@ -6,7 +6,7 @@ import io.stave.server.service.Condition;
 import io.stave.server.service.KeyValueService;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -68,7 +68,8 @@ final class StoredScripts {
             texts.forEach(one -> bytes.putInt(one.length).put(one));
             Condition unchanged = record == null ? Condition.ABSENT : Condition.version(record.version());
             return service.execute(
-                            Transaction.of(new Command.Put(KEY, bytes.array(), null, Value.NEVER, unchanged, false)),
+                            ServiceTransaction.of(
+                                    new Command.Put(KEY, bytes.array(), null, Value.NEVER, unchanged, false)),
                             Consistency.QUORUM)
                     .thenCompose(outcome -> outcome.result().done()
                             ? CompletableFuture.completedFuture(null)
@@ -77,6 +78,6 @@ final class StoredScripts {
     }
 
     static CompletableFuture<?> clear(KeyValueService service) {
-        return service.execute(Transaction.of(new Command.Delete(KEY)), Consistency.QUORUM);
+        return service.execute(ServiceTransaction.of(new Command.Delete(KEY)), Consistency.QUORUM);
     }
 }

@@ -5,7 +5,7 @@ import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;

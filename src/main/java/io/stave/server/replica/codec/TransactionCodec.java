@@ -27,10 +27,10 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
-import io.stave.server.service.Transaction.Requirement;
 import io.stave.server.service.Value.Chunks;
 import io.stave.server.service.Value.Type;
 import java.io.ByteArrayOutputStream;
@@ -81,7 +81,7 @@ public final class TransactionCodec {
      * A transaction, the time at which the leader appended it to the log, and the flags that the leader set:
      * {@link #NOTES_CONDITIONS}, {@link #NOTES_TIMES}, {@link #COUNTS_VALUES_ONCE}.
      */
-    public record Stamped(long time, int notes, Transaction transaction) {}
+    public record Stamped(long time, int notes, ServiceTransaction transaction) {}
 
     private static final byte FORMAT = 1;
     private static final int TIME_OFFSET = 1;
@@ -127,7 +127,7 @@ public final class TransactionCodec {
     private TransactionCodec() {}
 
     /** Encodes a transaction without a timestamp. */
-    public static byte[] encode(Transaction transaction) {
+    public static byte[] encode(ServiceTransaction transaction) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream((int) transaction.bytes() + OVERHEAD);
         try (DataOutputStream out = new DataOutputStream(bytes)) {
             Idempotency idempotency = transaction.idempotency();
@@ -314,7 +314,7 @@ public final class TransactionCodec {
      *
      * @throws ServiceException if it cannot be decoded
      */
-    public static Transaction read(byte[] encoded) {
+    public static ServiceTransaction read(byte[] encoded) {
         return decode(ByteBuffer.wrap(encoded)).transaction();
     }
 
@@ -353,7 +353,7 @@ public final class TransactionCodec {
             return new Stamped(
                     time,
                     flags & LEADER_FLAGS,
-                    new Transaction(commands, requirements, (flags & ALL_OR_NOTHING) != 0, idempotency));
+                    new ServiceTransaction(commands, requirements, (flags & ALL_OR_NOTHING) != 0, idempotency));
         } catch (BufferUnderflowException | IndexOutOfBoundsException | IllegalArgumentException e) {
             throw new ServiceException(
                     Reason.DAMAGED,

@@ -9,8 +9,8 @@ import io.stave.server.replica.TransactionLog;
 import io.stave.server.runtime.HeapBudget;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
     /** The memory cost of a queued transaction, excluding keys and values. */
     private static final int OVERHEAD = 256;
 
-    private record Request(Transaction transaction, long bytes, CompletableFuture<Outcome> answer) {}
+    private record Request(ServiceTransaction transaction, long bytes, CompletableFuture<Outcome> answer) {}
 
     private final LocalReplica replica;
     private final KeyEventSource watch;
@@ -75,7 +75,7 @@ final class LocalWriteQueue implements TransactionLog, WriteScheduler.Queue {
     }
 
     @Override
-    public CompletableFuture<Outcome> append(Transaction transaction) {
+    public CompletableFuture<Outcome> append(ServiceTransaction transaction) {
         Request request = new Request(transaction, transaction.bytes() + OVERHEAD, new CompletableFuture<>());
         synchronized (this) {
             boolean closed = scheduler.isClosed();

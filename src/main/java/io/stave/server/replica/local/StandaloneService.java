@@ -29,9 +29,9 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.lang.System.Logger;
 import java.lang.System.Logger.Level;
@@ -96,7 +96,7 @@ public final class StandaloneService implements KeyValueService {
         }
 
         @Override
-        public CompletableFuture<Outcome> execute(Transaction transaction) {
+        public CompletableFuture<Outcome> execute(ServiceTransaction transaction) {
             return transaction.onlyReads()
                     ? CompletableFuture.completedFuture(replica.get(transaction, now()))
                     : log.append(transaction);
@@ -176,7 +176,7 @@ public final class StandaloneService implements KeyValueService {
         housekeeping.repeat("recounting quota usage", CHECK_SECONDS, this::recount);
     }
 
-    private CompletableFuture<Outcome> append(Transaction transaction) {
+    private CompletableFuture<Outcome> append(ServiceTransaction transaction) {
         return turns.afterScripts(transaction, () -> log.append(transaction));
     }
 
@@ -289,7 +289,7 @@ public final class StandaloneService implements KeyValueService {
     }
 
     @Override
-    public CompletableFuture<Outcome> execute(Transaction transaction, Consistency consistency) {
+    public CompletableFuture<Outcome> execute(ServiceTransaction transaction, Consistency consistency) {
         return append(transaction);
     }
 
@@ -335,7 +335,8 @@ public final class StandaloneService implements KeyValueService {
     }
 
     @Override
-    public void listen(@Nullable BiConsumer<Transaction, Outcome> applied, @Nullable Consumer<NamespacedKey> expired) {
+    public void listen(
+            @Nullable BiConsumer<ServiceTransaction, Outcome> applied, @Nullable Consumer<NamespacedKey> expired) {
         List<Watched> own = List.of(new Watched() {
             @Override
             public LocalReplica replica() {

@@ -6,7 +6,7 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -181,7 +181,7 @@ public final class ProcedureLocks {
 
     /** Runs a write once no procedure holds its keys. */
     public <T extends @Nullable Object> CompletableFuture<T> afterScripts(
-            Transaction write, Supplier<CompletableFuture<T>> call) {
+            ServiceTransaction write, Supplier<CompletableFuture<T>> call) {
         if (isIdle() || write.onlyReads()) {
             return call.get();
         }
@@ -200,7 +200,7 @@ public final class ProcedureLocks {
         return done;
     }
 
-    private static List<NamespacedKey> keys(Transaction transaction) {
+    private static List<NamespacedKey> keys(ServiceTransaction transaction) {
         List<NamespacedKey> keys = new ArrayList<>();
         for (Command command : transaction.commands()) {
             command.forEachKey(keys::add);

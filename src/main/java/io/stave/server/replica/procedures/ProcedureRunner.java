@@ -10,8 +10,8 @@ import io.stave.server.service.Procedure;
 import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -69,9 +69,10 @@ public final class ProcedureRunner implements AutoCloseable {
         ProcedureLocks turns();
 
         /**
-         * Commits a transaction through the log. A {@linkplain Transaction#onlyReads read-only} one is served directly.
+         * Commits a transaction through the log. A {@linkplain ServiceTransaction#onlyReads read-only} one is served
+         * directly.
          */
-        CompletableFuture<Outcome> execute(Transaction transaction);
+        CompletableFuture<Outcome> execute(ServiceTransaction transaction);
     }
 
     private final ExecutorService threads;
@@ -309,7 +310,7 @@ public final class ProcedureRunner implements AutoCloseable {
         }
 
         private void commit(TransactionDraft draft) {
-            Transaction transaction = draft.transaction();
+            ServiceTransaction transaction = draft.transaction();
             if (transaction.commands().isEmpty() && transaction.requirements().isEmpty()) {
                 end(draft, null);
                 return;

@@ -163,7 +163,8 @@ class SegmentAppenderTest {
         }
         int writes = directory.count(FileOp.WRITE, name -> true);
         assertTrue(
-                writes > 306 && writes < 312, () -> writes + " writes"); // the header, 300 appends, a zero fill every 64 KiB
+                writes > 306 && writes < 312,
+                () -> writes + " writes"); // the header, 300 appends, a zero fill every 64 KiB
         byte[] seen = new byte[expected.length];
         appender.segment().bytes().get(SegmentHeader.LENGTH, seen);
         assertArrayEquals(expected, seen);

@@ -15,8 +15,8 @@ import io.stave.server.cluster.route.ShardView;
 import io.stave.server.cluster.wire.ControlMessage.Done;
 import io.stave.server.cluster.wire.Fields;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -184,13 +184,13 @@ final class SimulatedController implements ClusterOperations {
     // Operations used by steps.
 
     @Override
-    public CompletableFuture<Outcome> execute(int group, Transaction transaction) {
+    public CompletableFuture<Outcome> execute(int group, ServiceTransaction transaction) {
         CompletableFuture<Outcome> done = new CompletableFuture<>();
         tryToExecute(group, transaction, simulation.now() + WRITE_MILLIS, done);
         return done;
     }
 
-    private void tryToExecute(int group, Transaction transaction, long until, CompletableFuture<Outcome> done) {
+    private void tryToExecute(int group, ServiceTransaction transaction, long until, CompletableFuture<Outcome> done) {
         SimulatedReplica leader = simulation.replicas(group).stream()
                 .filter(replica -> replica.leads && node.reach(replica.name, group) != null)
                 .max((one, other) -> Long.compare(one.term, other.term))
@@ -371,7 +371,7 @@ final class SimulatedController implements ClusterOperations {
     /** Whether a node is a member, according to a leader that has applied all committed entries. */
     CompletableFuture<Boolean> isMember(PeerId name) {
         return atLeader(false, leader -> leader.home()
-                .append(new Transaction(List.of(), List.of(), false, null))
+                .append(new ServiceTransaction(List.of(), List.of(), false, null))
                 .thenApply(done -> {
                     if (done == null) {
                         throw new ServiceException(ServiceException.Reason.UNAVAILABLE, "it does not lead");

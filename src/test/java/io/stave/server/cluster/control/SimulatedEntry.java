@@ -8,9 +8,9 @@ import io.stave.server.service.Command;
 import io.stave.server.service.KeyState;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -203,7 +203,7 @@ final class SimulatedEntry {
         return new SimulatedEntry(this, index + writes, nextTerm, members, records, null);
     }
 
-    SimulatedEntry next(long nextTerm, Transaction transaction, long time) {
+    SimulatedEntry next(long nextTerm, ServiceTransaction transaction, long time) {
         Map<NamespacedKey, Value> changed = new HashMap<>(records.all);
         Writes writes = new Writes(changed, index + 1, time);
         List<Result> results = new ArrayList<>();

@@ -3,8 +3,8 @@ package io.stave.server.cluster.control;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.stave.server.cluster.control.SimulatedEntry.Members;
 import io.stave.server.cluster.control.Simulation.Moment;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -343,7 +343,7 @@ final class SimulatedReplica {
     }
 
     /** Completes with null if nothing was appended because this replica is not the leader. */
-    CompletableFuture<Outcome> append(Transaction transaction) {
+    CompletableFuture<Outcome> append(ServiceTransaction transaction) {
         if (!takesWrites()) {
             return CompletableFuture.completedFuture(null);
         }

@@ -5,8 +5,8 @@ import com.alipay.sofa.jraft.util.Endpoint;
 import com.google.protobuf.Struct;
 import io.stave.server.cluster.control.Simulation.Moment;
 import io.stave.server.cluster.route.Regions;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -54,7 +54,7 @@ final class WatchedCluster implements ClusterOperations {
     }
 
     @Override
-    public CompletableFuture<Outcome> execute(int group, Transaction transaction) {
+    public CompletableFuture<Outcome> execute(int group, ServiceTransaction transaction) {
         return act(() -> cluster.execute(group, transaction));
     }
 

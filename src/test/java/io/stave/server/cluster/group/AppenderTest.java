@@ -9,8 +9,8 @@ import io.stave.server.service.Command;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class AppenderTest extends TestLeader {
 
     /** A lock with a TTL of one minute. */
-    private static final Transaction LOCK = Transaction.of(
+    private static final ServiceTransaction LOCK = ServiceTransaction.of(
             new Put(KEY, new byte[1], null, Command.in(TimeUnit.MINUTES.toMillis(1)), Condition.ABSENT, false));
 
     private CompletableFuture<Attempt<Outcome>> answerAfter(long seconds) {

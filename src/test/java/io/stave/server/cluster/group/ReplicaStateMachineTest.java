@@ -13,7 +13,7 @@ import io.stave.server.replica.codec.TransactionCodec;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReplicaStateMachineTest {
 
     private static final NamespacedKey KEY = NamespacedKey.of(Namespace.DEFAULT, new byte[] {1});
-    private static final byte[] PUT = TransactionCodec.encode(Transaction.of(new Put(KEY, new byte[1])));
+    private static final byte[] PUT = TransactionCodec.encode(ServiceTransaction.of(new Put(KEY, new byte[1])));
 
     private final Proposal proposal = new Proposal(new TransferThrottle(System::nanoTime));
     private Replica replica;

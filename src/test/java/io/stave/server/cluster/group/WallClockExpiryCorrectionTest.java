@@ -11,8 +11,8 @@ import io.stave.server.service.Attempt;
 import io.stave.server.service.Command.Put;
 import io.stave.server.service.Condition;
 import io.stave.server.service.ExpiryTimeBase;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -26,17 +26,17 @@ class WallClockExpiryCorrectionTest extends TestLeader {
 
     private static final long HOUR = 3_600_000;
 
-    private void append(Transaction transaction) {
+    private void append(ServiceTransaction transaction) {
         var unused = appender.append(TransactionCodec.encode(transaction), transaction);
     }
 
     private void expireAt(long timeOfDay) {
-        append(Transaction.of(new Put(KEY, new byte[1], null, timeOfDay, Condition.NONE, false)));
+        append(ServiceTransaction.of(new Put(KEY, new byte[1], null, timeOfDay, Condition.NONE, false)));
     }
 
     private void setBehind(long millis) {
         byte[] record = ByteBuffer.allocate(Long.BYTES).putLong(millis).array();
-        append(Transaction.of(new Put(ExpiryTimeBase.BEHIND, record)));
+        append(ServiceTransaction.of(new Put(ExpiryTimeBase.BEHIND, record)));
     }
 
     /** The correction pass that a leader runs once after each wall-clock change. */

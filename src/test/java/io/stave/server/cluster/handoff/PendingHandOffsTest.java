@@ -38,8 +38,8 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -144,7 +144,10 @@ class PendingHandOffsTest {
     }
 
     private void write(Command command) {
-        assertTrue(handOffs.execute(Transaction.of(command), Consistency.QUORUM).isDone(), "it waits for no replica");
+        assertTrue(
+                handOffs.execute(ServiceTransaction.of(command), Consistency.QUORUM)
+                        .isDone(),
+                "it waits for no replica");
     }
 
     private String get() {
@@ -196,8 +199,8 @@ class PendingHandOffsTest {
     private HandOff takeAlone() {
         assertTrue(shard.contact().isProbeDue());
         nanos += TimeUnit.MINUTES.toNanos(1);
-        Outcome outcome =
-                handOffs.execute(Transaction.of(put("alone")), Consistency.ONE).join();
+        Outcome outcome = handOffs.execute(ServiceTransaction.of(put("alone")), Consistency.ONE)
+                .join();
         assertEquals(Result.Status.HANDED_OFF, outcome.result().status());
         return node.handOffs().store().get(KEY).write();
     }

@@ -20,7 +20,7 @@ import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Procedure.Call;
 import io.stave.server.service.ProcedureContract;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.service.Value;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -103,7 +103,7 @@ class ProcedureClientTest extends TestNodes {
         List<Call> late = new ArrayList<>();
         assertEquals("false", call(takes, calls -> CompletableFuture.completedFuture(late.addAll(calls))));
         var unused = nodes.get(0)
-                .execute(Transaction.of(new Put(wanted, new byte[1])), Consistency.QUORUM)
+                .execute(ServiceTransaction.of(new Put(wanted, new byte[1])), Consistency.QUORUM)
                 .join();
         var unusedToo = home.call(late, deadline()).join();
         assertNull(get(key("taken")));
@@ -113,7 +113,7 @@ class ProcedureClientTest extends TestNodes {
     void deleteOnlyScriptIsAcceptedWhenDisksAreFull() {
         NamespacedKey lock = key("released");
         long unused = nodes.get(0)
-                .execute(Transaction.of(new Put(lock, new byte[1])), Consistency.QUORUM)
+                .execute(ServiceTransaction.of(new Put(lock, new byte[1])), Consistency.QUORUM)
                 .join()
                 .result()
                 .version();

@@ -23,7 +23,7 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -70,7 +70,7 @@ class RemoteShardTest {
     @Test
     void oversizedReadsAreNotForwarded() throws IOException {
         Command read = new Command.Get(NamespacedKey.of(Namespace.DEFAULT, new byte[NamespacedKey.MAX_LENGTH]));
-        Transaction reads = new Transaction(Collections.nCopies(70, read), List.of(), false, null);
+        ServiceTransaction reads = new ServiceTransaction(Collections.nCopies(70, read), List.of(), false, null);
         RemoteShard shard = shard(List::of);
         CompletionException failure =
                 assertThrows(CompletionException.class, () -> shard.execute(reads, Consistency.QUORUM)

@@ -13,9 +13,9 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,8 +34,8 @@ class RenewalTest {
         return new Put(key(key), new byte[1], null, expiry, Condition.NONE, false);
     }
 
-    private static Transaction of(Command... commands) {
-        return new Transaction(List.of(commands), List.of(), false, null);
+    private static ServiceTransaction of(Command... commands) {
+        return new ServiceTransaction(List.of(commands), List.of(), false, null);
     }
 
     /** An outcome in which every command succeeded, with versions starting at 1. */

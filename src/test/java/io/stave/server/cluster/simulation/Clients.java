@@ -18,11 +18,11 @@ import io.stave.server.service.Result;
 import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Idempotency;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Idempotency;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
 import io.stave.server.service.Value;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -127,7 +127,7 @@ final class Clients {
             case 11 -> once(node, part, new Copy(key, key(part + "key3"), true, random.nextBoolean()));
             case 12, 13 -> lock(node, part, random);
             case 14, 15, 18 -> loose(node, loose, 1 + random.nextInt(3));
-            case 19 -> send(node, Transaction.of(new Put(loose, name)), count, unused -> {});
+            case 19 -> send(node, ServiceTransaction.of(new Put(loose, name)), count, unused -> {});
             case 20 -> again(node, List.of(new Delete(loose)), List.of(), random);
             case 21, 22 -> once(node, part, new Put(day, name, null, then, Condition.NONE, false));
             case 23, 24 -> readHere(node, one, other);
@@ -157,7 +157,7 @@ final class Clients {
     }
 
     /** The number of the request that caused a transaction, or 0 if it did not come from a client. */
-    static int number(Transaction transaction) {
+    static int number(ServiceTransaction transaction) {
         Idempotency once = transaction.idempotency();
         if (once != null && once.key()[0] > 0) { // Hand-offs use idempotency keys of another format.
             return Integer.parseInt(new String(once.key(), US_ASCII));
@@ -180,7 +180,11 @@ final class Clients {
     }
 
     private void once(int node, String part, Command... commands) {
-        send(node, new Transaction(List.of(commands), List.of(mark(part, count)), true, null), count, unused -> {});
+        send(
+                node,
+                new ServiceTransaction(List.of(commands), List.of(mark(part, count)), true, null),
+                count,
+                unused -> {});
     }
 
     /** Sends an idempotent request. */
@@ -191,7 +195,7 @@ final class Clients {
     private void again(int node, List<Command> commands, List<Requirement> requirements, Random random) {
         Idempotency name =
                 new Idempotency(Namespace.DEFAULT, Integer.toString(count).getBytes(US_ASCII), new byte[32]);
-        Transaction transaction = new Transaction(commands, requirements, true, name);
+        ServiceTransaction transaction = new ServiceTransaction(commands, requirements, true, name);
         int number = count;
         again(node, transaction, number, MAX_ATTEMPTS);
         if (random.nextInt(3) == 0) { // Send a duplicate, either concurrently or much later.
@@ -202,7 +206,7 @@ final class Clients {
         }
     }
 
-    private void again(int node, Transaction transaction, int number, int tries) {
+    private void again(int node, ServiceTransaction transaction, int number, int tries) {
         send(node, transaction, number, request -> {
             if (request.failure != null && tries > 1) {
                 again((node + 1) % cluster.members.size(), transaction, number, tries - 1);
@@ -213,7 +217,7 @@ final class Clients {
     /** Writes a key {@code times} times in sequence, without requiring a quorum. */
     private void loose(int node, NamespacedKey key, int times) {
         Command write = new Put(key, Integer.toString(count).getBytes(US_ASCII));
-        send(node, Transaction.of(write), Consistency.ONE, count, request -> {
+        send(node, ServiceTransaction.of(write), Consistency.ONE, count, request -> {
             if (times > 1) {
                 count++;
                 loose(node, key, times - 1);
@@ -227,8 +231,8 @@ final class Clients {
 
     /** Reads a node's local data, however stale. */
     private void readHere(int node, NamespacedKey... keys) {
-        Transaction reads =
-                new Transaction(Stream.of(keys).<Command>map(Get::new).toList(), List.of(), false, null);
+        ServiceTransaction reads =
+                new ServiceTransaction(Stream.of(keys).<Command>map(Get::new).toList(), List.of(), false, null);
         send(node, reads, Consistency.ONE, count, unused -> {});
     }
 
@@ -236,7 +240,7 @@ final class Clients {
     private void readLoose(int node, NamespacedKey key) {
         Process process = cluster.process(node);
         if (process != null) {
-            Transaction read = Transaction.of(new Get(key));
+            ServiceTransaction read = ServiceTransaction.of(new Get(key));
             send(node, read, Consistency.ONE, count, unused -> {}, () -> process.handOffs
                     .get(key)
                     .thenApply(Clients::found));
@@ -245,7 +249,8 @@ final class Clients {
 
     /** Writes at a consistency level that requires all replicas. */
     private void everywhere(int node, String part, Command command) {
-        Transaction transaction = new Transaction(List.of(command), List.of(mark(part, count)), true, null);
+        ServiceTransaction transaction =
+                new ServiceTransaction(List.of(command), List.of(mark(part, count)), true, null);
         send(node, transaction, Consistency.ALL, count, request -> {
             if (request.outcome != null && request.outcome.applied()) {
                 cluster.requireEverywhere(
@@ -302,7 +307,7 @@ final class Clients {
 
     private void read(int node, Command... reads) {
         Process process = cluster.process(node);
-        Transaction transaction = new Transaction(List.of(reads), List.of(), false, null);
+        ServiceTransaction transaction = new ServiceTransaction(List.of(reads), List.of(), false, null);
         Consumer<Request> then = request -> {
             for (int i = 0; request.outcome != null && i < reads.length; i++) {
                 Value value = request.outcome.results().get(i).value();
@@ -330,7 +335,7 @@ final class Clients {
         int millis = 300 + random.nextInt(2_000);
         int kept = random.nextInt(2 * millis);
         Put take = new Put(lock, new byte[1], null, Command.in(millis), Condition.ABSENT, false);
-        Transaction transaction = new Transaction(List.of(take), List.of(mark(part, count)), true, null);
+        ServiceTransaction transaction = new ServiceTransaction(List.of(take), List.of(mark(part, count)), true, null);
         send(node, transaction, count, request -> {
             if (request.outcome == null || !request.outcome.applied()) {
                 return;
@@ -349,11 +354,12 @@ final class Clients {
         });
     }
 
-    private void send(int node, Transaction transaction, int number, Consumer<Request> then) {
+    private void send(int node, ServiceTransaction transaction, int number, Consumer<Request> then) {
         send(node, transaction, Consistency.QUORUM, number, then);
     }
 
-    private void send(int node, Transaction transaction, Consistency consistency, int number, Consumer<Request> then) {
+    private void send(
+            int node, ServiceTransaction transaction, Consistency consistency, int number, Consumer<Request> then) {
         Process process = cluster.process(node);
         if (process != null) {
             send(
@@ -370,7 +376,7 @@ final class Clients {
 
     private void send(
             int node,
-            Transaction transaction,
+            ServiceTransaction transaction,
             Consistency consistency,
             int number,
             Consumer<Request> then,

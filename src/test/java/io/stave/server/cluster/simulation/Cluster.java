@@ -17,9 +17,9 @@ import io.stave.server.service.Attempt;
 import io.stave.server.service.ChildShard;
 import io.stave.server.service.Command;
 import io.stave.server.service.NamespacedKey;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Slots;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -107,7 +107,7 @@ final class Cluster {
 
     private static Snapshot found() {
         SimulatedDirectory data = new SimulatedDirectory();
-        byte[] entry = TransactionCodec.encode(new Transaction(List.of(), List.of(), false, null));
+        byte[] entry = TransactionCodec.encode(new ServiceTransaction(List.of(), List.of(), false, null));
         TransactionCodec.stamp(entry, EPOCH_MILLIS);
         try (Replica replica = Process.replica(data, unused -> new CompletableFuture<>())) {
             Attempt<Outcome> unused = replica.apply(1, ByteBuffer.wrap(entry));
@@ -354,7 +354,7 @@ final class Cluster {
             return;
         }
         boolean[] isAnswered = new boolean[1];
-        var unused = process.execute(group, Transaction.of(command)).whenComplete((outcome, failure) -> {
+        var unused = process.execute(group, ServiceTransaction.of(command)).whenComplete((outcome, failure) -> {
             if (!isAnswered[0]) {
                 isAnswered[0] = true;
                 (failure == null ? then : again).run();

@@ -70,9 +70,7 @@ final class HandOffChecker {
             if (entry.transaction().commands().get(0) instanceof HandOff handOff) {
                 Request request = taken.get(History.number(handOff));
                 if (request == null && entry.isDone()) {
-                    add(
-                            handOff.key(),
-                            new Write(entry, entry.appended(), UNKNOWN_NODE)); // Its client got no response.
+                    add(handOff.key(), new Write(entry, entry.appended(), UNKNOWN_NODE)); // Its client got no response.
                 } else if (request != null && seen.add(request.number)) { // otherwise it is a retry
                     check(entry, handOff, request);
                 }

@@ -15,8 +15,8 @@ import io.stave.server.service.Command.Put;
 import io.stave.server.service.HandOff;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ final class History {
     static final Value MOVED = Value.of(new byte[0], null, 0, Value.NEVER, 0);
 
     /** A log entry caused by a client, with its outcome. */
-    record Applied(Group group, long index, Transaction transaction, Attempt<Outcome> answer) {
+    record Applied(Group group, long index, ServiceTransaction transaction, Attempt<Outcome> answer) {
 
         /** Whether the transaction was fully applied. */
         boolean isDone() {
@@ -132,7 +132,7 @@ final class History {
             for (long index = log.first(); index <= log.last(); index++) {
                 byte[] entry = log.entry(index).data();
                 if (entry != null) {
-                    Transaction transaction = TransactionCodec.read(entry);
+                    ServiceTransaction transaction = TransactionCodec.read(entry);
                     Attempt<Outcome> answer = replica.apply(index, ByteBuffer.wrap(entry));
                     replica.commit();
                     if (!answer.failedWith(Reason.MOVED)) {

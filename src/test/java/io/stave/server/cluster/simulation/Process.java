@@ -44,8 +44,8 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -304,7 +304,7 @@ final class Process {
                 .orElse(0);
     }
 
-    CompletableFuture<Outcome> execute(int group, Transaction transaction) {
+    CompletableFuture<Outcome> execute(int group, ServiceTransaction transaction) {
         return shards.shard(group).execute(transaction, Consistency.QUORUM);
     }
 

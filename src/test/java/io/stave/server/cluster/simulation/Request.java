@@ -11,8 +11,8 @@ import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.Result;
 import io.stave.server.service.ServiceException;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /** A client's request to a node and its response. Times are true simulation time, in nanoseconds. */
@@ -23,7 +23,7 @@ final class Request {
     /** The same for all retries of one operation. */
     final int number;
 
-    final Transaction transaction;
+    final ServiceTransaction transaction;
     final Consistency consistency;
     final long begun;
 
@@ -56,7 +56,7 @@ final class Request {
 
     Request(
             int number,
-            Transaction transaction,
+            ServiceTransaction transaction,
             Consistency consistency,
             long begun,
             long floor,

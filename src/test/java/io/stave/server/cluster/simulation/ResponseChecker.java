@@ -10,8 +10,8 @@ import io.stave.server.service.Command.Put;
 import io.stave.server.service.Command.SetExpiry;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Result;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import io.stave.server.service.Value;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -159,7 +159,7 @@ final class ResponseChecker {
         throw new Violation("a read has found what never was, or was no more: " + request);
     }
 
-    private static boolean isState(Transaction reads, Outcome outcome, Group group, long index) {
+    private static boolean isState(ServiceTransaction reads, Outcome outcome, Group group, long index) {
         for (int i = 0; i < outcome.results().size(); i++) {
             Value expected = group.value(reads.commands().get(i).key(), index);
             if (expected == History.MOVED || !isEqual(outcome.results().get(i).value(), expected)) {

@@ -25,7 +25,7 @@ import io.stave.server.service.Command;
 import io.stave.server.service.KeyValueService.Consistency;
 import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
-import io.stave.server.service.Transaction;
+import io.stave.server.service.ServiceTransaction;
 import io.stave.server.util.AccessControl;
 import io.stave.server.util.Grant;
 import io.stave.server.util.Grant.Right;
@@ -113,7 +113,7 @@ class GrpcRightsTest {
             byte[] key = new byte[NamespacedKey.MAX_LENGTH];
             key[0] = (byte) i;
             Command put = new Command.Put(NamespacedKey.of(Namespace.of("long"), key), new byte[0]);
-            assertTrue(store.execute(Transaction.of(put), Consistency.QUORUM)
+            assertTrue(store.execute(ServiceTransaction.of(put), Consistency.QUORUM)
                     .join()
                     .applied());
         }

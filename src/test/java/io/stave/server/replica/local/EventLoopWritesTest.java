@@ -16,8 +16,8 @@ import io.stave.server.service.Namespace;
 import io.stave.server.service.NamespacedKey;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -57,7 +57,7 @@ class EventLoopWritesTest {
     }
 
     private static CompletableFuture<Outcome> add(StandaloneService store) {
-        return store.execute(Transaction.of(new Command.Add(KEY, 1)), Consistency.QUORUM);
+        return store.execute(ServiceTransaction.of(new Command.Add(KEY, 1)), Consistency.QUORUM);
     }
 
     private static String count(StandaloneService store) {

@@ -33,9 +33,9 @@ import io.stave.server.service.Result.Status;
 import io.stave.server.service.ServiceContract;
 import io.stave.server.service.ServiceException;
 import io.stave.server.service.ServiceException.Reason;
-import io.stave.server.service.Transaction;
-import io.stave.server.service.Transaction.Outcome;
-import io.stave.server.service.Transaction.Requirement;
+import io.stave.server.service.ServiceTransaction;
+import io.stave.server.service.ServiceTransaction.Outcome;
+import io.stave.server.service.ServiceTransaction.Requirement;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -95,13 +95,14 @@ class StandaloneServiceTest {
     }
 
     private Result run(Command command) {
-        return service.execute(Transaction.of(command), Consistency.QUORUM)
+        return service.execute(ServiceTransaction.of(command), Consistency.QUORUM)
                 .join()
                 .result();
     }
 
     private Outcome run(List<Requirement> requirements, boolean allOrNothing, Command... commands) {
-        return service.execute(new Transaction(List.of(commands), requirements, allOrNothing, null), Consistency.QUORUM)
+        return service.execute(
+                        new ServiceTransaction(List.of(commands), requirements, allOrNothing, null), Consistency.QUORUM)
                 .join();
     }
 
@@ -186,7 +187,7 @@ class StandaloneServiceTest {
         run(new Put(small, new byte[80]));
         run(new Put(small, new byte[90]));
         NamespacedKey second = NamespacedKey.of(Namespace.of("small"), bytes("b"));
-        Transaction more = Transaction.of(new Put(second, new byte[40]));
+        ServiceTransaction more = ServiceTransaction.of(new Put(second, new byte[40]));
         assertEquals(Reason.QUOTA_EXCEEDED, reason(service.execute(more, Consistency.QUORUM)));
         service.close();
         open();
@@ -211,7 +212,7 @@ class StandaloneServiceTest {
         now.set(2_000);
         assertNull(text(first));
         NamespacedKey second = NamespacedKey.of(Namespace.of("small"), bytes("b"));
-        Transaction more = Transaction.of(new Put(second, new byte[60]));
+        ServiceTransaction more = ServiceTransaction.of(new Put(second, new byte[60]));
         assertEquals(Reason.QUOTA_EXCEEDED, reason(service.execute(more, Consistency.QUORUM)));
         do {
             service.recount(); // A no-op while the store does its own counting.
@@ -232,7 +233,7 @@ class StandaloneServiceTest {
                 Map.of());
         run(put(KEY, "1", Condition.NONE));
         fails.set(true);
-        var failed = service.execute(Transaction.of(put(KEY, "2", Condition.NONE)), Consistency.QUORUM);
+        var failed = service.execute(ServiceTransaction.of(put(KEY, "2", Condition.NONE)), Consistency.QUORUM);
         assertEquals(Reason.OUTCOME_UNKNOWN, reason(failed));
         String message = assertThrows(CompletionException.class, failed::join).getMessage();
         assertTrue(message.contains("may have taken effect or not"), "Redis clients match these words: " + message);
@@ -310,16 +311,16 @@ class StandaloneServiceTest {
                 },
                 Map.of(Namespace.of("small"), 100L));
         writing.lock();
-        CompletableFuture<Outcome> before = service.execute(Transaction.of(new Get(KEY)), Consistency.QUORUM);
+        CompletableFuture<Outcome> before = service.execute(ServiceTransaction.of(new Get(KEY)), Consistency.QUORUM);
         while (!writing.hasQueuedThreads()) { // From then on, incoming writes form one batch.
             Thread.onSpinWait();
         }
         NamespacedKey large = NamespacedKey.of(Namespace.of("small"), bytes("large"));
         NamespacedKey tooMuch = NamespacedKey.of(Namespace.of("small"), bytes("too much"));
         CompletableFuture<Outcome> full =
-                service.execute(Transaction.of(new Put(large, new byte[60])), Consistency.QUORUM);
+                service.execute(ServiceTransaction.of(new Put(large, new byte[60])), Consistency.QUORUM);
         CompletableFuture<Outcome> overQuota =
-                service.execute(Transaction.of(new Put(tooMuch, new byte[60])), Consistency.QUORUM);
+                service.execute(ServiceTransaction.of(new Put(tooMuch, new byte[60])), Consistency.QUORUM);
         fulls.set(2); // once for the batch, once for the first write alone
         writing.unlock();
         assertEquals(Status.ABSENT, before.join().result().status());
@@ -383,8 +384,9 @@ class StandaloneServiceTest {
             fails.set(true);
             assertEquals(
                     Reason.OUTCOME_UNKNOWN,
-                    reason(service.execute(Transaction.of(put(OTHER, "1", Condition.NONE)), Consistency.QUORUM)));
-            while (service.execute(Transaction.of(put(OTHER, "2", Condition.NONE)), Consistency.QUORUM)
+                    reason(service.execute(
+                            ServiceTransaction.of(put(OTHER, "1", Condition.NONE)), Consistency.QUORUM)));
+            while (service.execute(ServiceTransaction.of(put(OTHER, "2", Condition.NONE)), Consistency.QUORUM)
                     .handle((done, failure) -> failure != null)
                     .join()) {
                 Thread.onSpinWait();
@@ -412,7 +414,7 @@ class StandaloneServiceTest {
         fails.set(true);
         assertEquals(
                 Reason.OUTCOME_UNKNOWN,
-                reason(service.execute(Transaction.of(put(KEY, "1", Condition.NONE)), Consistency.QUORUM)
+                reason(service.execute(ServiceTransaction.of(put(KEY, "1", Condition.NONE)), Consistency.QUORUM)
                         .orTimeout(1, TimeUnit.MINUTES)));
         assertTrue(run(put(KEY, "2", Condition.NONE)).done());
     }
@@ -435,7 +437,7 @@ class StandaloneServiceTest {
         List<CompletableFuture<Outcome>> appends = new ArrayList<>();
         writing.lock();
         for (int i = 0; i < Stave.MAX_BATCH_BYTES / length + 5; i++) {
-            appends.add(service.execute(Transaction.of(new Append(KEY, new byte[1])), Consistency.QUORUM));
+            appends.add(service.execute(ServiceTransaction.of(new Append(KEY, new byte[1])), Consistency.QUORUM));
         }
         writing.unlock();
         for (CompletableFuture<Outcome> append : appends) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param allOrNothing whether a command that is not {@link Result#done} rolls back the others
  * @param idempotency identifies retries of this request; may be null
  */
-public record Transaction(
+public record ServiceTransaction(
         List<Command> commands,
         List<Requirement> requirements,
         boolean allOrNothing,
@@ -36,8 +36,8 @@ public record Transaction(
             new Requirement(NamespacedKey.clusterRecord("clearing"), Condition.NONE);
 
     /** {@return one batch of the deletes that clear a namespace} */
-    public static Transaction clearing(List<Command> deletes) {
-        return new Transaction(deletes, List.of(CLEARING), false, null);
+    public static ServiceTransaction clearing(List<Command> deletes) {
+        return new ServiceTransaction(deletes, List.of(CLEARING), false, null);
     }
 
     /** Whether this is part of {@linkplain #clearing clearing a namespace}. */
@@ -46,8 +46,8 @@ public record Transaction(
     }
 
     /** A transaction with a single command. */
-    public static Transaction of(Command command) {
-        return new Transaction(List.of(command), List.of(), false, null);
+    public static ServiceTransaction of(Command command) {
+        return new ServiceTransaction(List.of(command), List.of(), false, null);
     }
 
     /** {@return whether it is read-only, so that any up-to-date replica can serve it} */
@@ -84,9 +84,9 @@ public record Transaction(
     }
 
     /** {@return the transaction with its expiries converted by {@link ExpiryTimeBase}} */
-    public Transaction at(ExpiryTimeBase times) {
+    public ServiceTransaction at(ExpiryTimeBase times) {
         return hasTimes()
-                ? new Transaction(
+                ? new ServiceTransaction(
                         commands.stream().map(command -> command.at(times)).toList(),
                         requirements,
                         allOrNothing,
@@ -99,8 +99,8 @@ public record Transaction(
      *
      * @throws ServiceException if they do not support one of its commands
      */
-    public Transaction forStringOnlyNodes() {
-        return new Transaction(
+    public ServiceTransaction forStringOnlyNodes() {
+        return new ServiceTransaction(
                 commands.stream().map(Command::forStringOnlyNodes).toList(), requirements, allOrNothing, idempotency);
     }
 
