@@ -26,7 +26,7 @@ public final class Bench {
             ./bench quick                     five minutes: fewer keys, peers and workloads, one round
             ./bench all                       everything, then docs/PERFORMANCE.md: many hours
             ./bench run [options]             selected workloads, written to a JSON file
-            ./bench restart [options]         open and close with up to 100 million keys: 15 minutes, 12 GB of disk
+            ./bench restart [options]         open and close with up to 100 million keys: 12 minutes, 12 GB of disk
             ./bench server [TURNS]            the server against Redis, which must be installed: ten minutes
             ./bench cluster [TURNS]           a three-node cluster against etcd, which must be installed: ten minutes
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
