@@ -127,7 +127,7 @@ public interface StaveReader extends AutoCloseable {
 
     /**
      * {@return what was found and done when this store was opened} Waits until the keydir is loaded. Also available
-     * after {@code close}.
+     * after {@code close}; if the store was closed during the load, the counts omit what was not loaded.
      */
     RecoveryReport recoveryReport();
 

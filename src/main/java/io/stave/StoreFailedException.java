@@ -24,13 +24,19 @@ public final class StoreFailedException extends StaveException {
     public StoreFailedException(Throwable cause) {
         super(
                 "The store has stopped writing after a fatal error: " + reason(cause)
-                        + ". Reads still work. Close the store, "
-                        + (cause instanceof OutOfMemoryError ? "give the process more memory" : "check the disk")
-                        + ", and open it again.",
+                        + ". Reads still work. Close the store, " + remedy(cause) + ", and open it again.",
                 cause);
     }
 
     private static String reason(Throwable cause) {
-        return Objects.requireNonNullElseGet(cause.getMessage(), cause::toString);
+        return Objects.requireNonNullElseGet(cause.getMessage(), cause::toString)
+                .replaceFirst("\\.$", "");
+    }
+
+    private static String remedy(Throwable cause) {
+        if (cause instanceof OutOfMemoryError) {
+            return "give the process more memory";
+        }
+        return cause instanceof CorruptionException ? "run 'stave repair --dry-run' on it" : "check the disk";
     }
 }

@@ -226,7 +226,8 @@ class KeydirLoadTest {
         assertThrows(CorruptionException.class, () -> store.get(key(0)));
         assertThrows(StaveException.class, store::merge);
         assertThrows(CorruptionException.class, () -> store.get(key(0)));
-        assertThrows(StoreFailedException.class, () -> store.put(key(1), new byte[1]));
+        StoreFailedException stopped = assertThrows(StoreFailedException.class, () -> store.put(key(1), new byte[1]));
+        assertTrue(stopped.getMessage().contains("stave repair"), stopped::getMessage);
         store.close();
         assertEquals(List.of(), disk.leaks());
     }

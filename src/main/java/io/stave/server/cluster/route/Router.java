@@ -269,10 +269,7 @@ public final class Router {
                 .collect(groupingBy(this::shardNumber, mapping(Command.Delete::new, toList())));
         CompletableFuture<?>[] deletes = byShard.entrySet().stream()
                 .map(part -> shards.shard(part.getKey())
-                        .execute(
-                                new ServiceTransaction(part.getValue(), List.of(), false, null),
-                                Consistency.QUORUM,
-                                deadline)
+                        .execute(ServiceTransaction.clearing(part.getValue()), Consistency.QUORUM, deadline)
                         .thenAccept(outcome -> cleared.add(
                                 outcome.results().stream().filter(Result::done).count())))
                 .toArray(CompletableFuture<?>[]::new);

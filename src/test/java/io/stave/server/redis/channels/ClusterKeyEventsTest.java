@@ -2,6 +2,7 @@ package io.stave.server.redis.channels;
 
 import static io.stave.server.cluster.TestNodes.until;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Durability;
 import io.stave.server.cluster.ClusterBootstrap;
@@ -74,6 +75,28 @@ class ClusterKeyEventsTest {
                     awaitEvents(ear, "key" + key);
                 }
             }
+        }
+        assertFlushPublishesNoDeletes();
+    }
+
+    /** A shard's events arrive in order, so one from the flush would precede the expiry that follows it. */
+    private void assertFlushPublishesNoDeletes() throws IOException {
+        assertEquals("+OK", call(0, "CONFIG", "SET", "notify-keyspace-events", "E$xg"));
+        until(() -> call(1, "CONFIG", "GET", "notify-keyspace-events").contains("g$"));
+        try (RawClient deletes = new RawClient(servers.get(0).redisPort());
+                RawClient ear = new RawClient(servers.get(0).redisPort())) {
+            assertTrue(deletes.call("SUBSCRIBE", "__keyevent@0__:del").startsWith("[subscribe"));
+            assertEquals("[psubscribe, *, :1]", ear.call("PSUBSCRIBE", "*"));
+            for (int key = 0; key < KEYS; key++) {
+                assertEquals("+OK", call(0, "SET", "key" + key, 1));
+            }
+            assertEquals("+OK", call(0, "FLUSHDB"));
+            assertEquals(":0", call(0, "DBSIZE"));
+            for (int key = 0; key < KEYS; key++) {
+                awaitEvents(ear, "key" + key);
+            }
+            String reply = deletes.call("PING");
+            assertTrue(reply.startsWith("[pong"), reply);
         }
     }
 
