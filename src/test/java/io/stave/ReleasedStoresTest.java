@@ -11,6 +11,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -46,7 +47,9 @@ class ReleasedStoresTest {
             }
             assertHolds(forced, reader);
         }
-        try (Stave store = Stave.open(directory)) {
+        // With the default lifetime, the stored upload would have expired a week after the files were made.
+        Options keepUploads = Options.defaults().uploadLifetime(ChronoUnit.MILLENNIA.getDuration());
+        try (Stave store = Stave.open(directory, keepUploads)) {
             assertHolds(expected, store);
             finishUpload(store, expected);
             assertHolds(expected, store);
