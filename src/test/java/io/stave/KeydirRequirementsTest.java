@@ -165,7 +165,7 @@ class KeydirRequirementsTest {
 
     /** The default keydir needs neither the library nor JVM flags. */
     @Test
-    void compactKeydirOpensWithoutTheLibrary() {
+    void defaultKeydirDoesNotRequireChronicleMap() {
         assertFalse(ownClassPath().contains("chronicle"));
         assertEquals(Keydir.COMPACT, Options.defaults().keydir());
     }

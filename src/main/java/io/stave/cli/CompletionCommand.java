@@ -19,9 +19,9 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "Examples:",
-            "  source <(stave completion)                                  this shell",
-            "  stave completion > /etc/bash_completion.d/stave             every bash",
-            "  echo 'source <(stave completion)' >> ~/.zshrc               every zsh"
+            "  source <(stave completion)                        current session",
+            "  stave completion > /etc/bash_completion.d/stave   bash, permanently",
+            "  echo 'source <(stave completion)' >> ~/.zshrc     zsh, permanently"
         })
 public final class CompletionCommand implements Callable<Integer> {
 

@@ -173,8 +173,10 @@ public final class Main implements Runnable {
      * @return the exit code
      */
     static int run(Terminal terminal, List<Object> more, String... arguments) {
-        CommandLine commandLine = new CommandLine(new Main(), new Factory(terminal));
-        commands(arguments).forEach(commandLine::addSubcommand);
+        Factory factory = new Factory(terminal);
+        CommandLine commandLine = new CommandLine(new Main(), factory);
+        // picocli applies a command's model transformer only in this constructor.
+        commands(arguments).forEach(type -> commandLine.addSubcommand(new CommandLine(type, factory)));
         more.forEach(commandLine::addSubcommand);
         commandLine.setOut(new PrintWriter(terminal.out(), true));
         commandLine.setErr(new PrintWriter(terminal.err(), true));

@@ -66,7 +66,7 @@ class HintArgumentsTest {
         assertPrints(3, "16 hints, 14 damaged", "hint", "show", DAMAGED);
         assertPrints(3, "\"hints\" : [", "hint", "show", "--json", DAMAGED);
         String report = assertPrints(3, "zeros.hint at offset 0", "hint", "verify", DAMAGED);
-        DamagedHints.all().keySet().forEach(name -> assertTrue(report.contains(" " + name + ".hint no store"), name));
+        DamagedHints.all().keySet().forEach(name -> assertTrue(report.contains(" " + name + ".hint standalone"), name));
     }
 
     @Test
@@ -78,7 +78,7 @@ class HintArgumentsTest {
         assertPrints(0, "2 hints, 0 damaged", "hint", "show", first, INTACT);
         assertPrints(0, "no damage found", "hint", "verify", first, store.resolve("0000000000000002.hint"));
         String report =
-                assertPrints(3, "verified hints\n", "hint", "verify", DAMAGED.resolve("zeros.hint"), INTACT, store);
+                assertPrints(3, "checked hints\n", "hint", "verify", DAMAGED.resolve("zeros.hint"), INTACT, store);
         assertTrue(report.contains(Path.of("damaged", "zeros.hint") + " at offset"), report);
         assertPrints(2, "typo.hint does not exist", "hint", "verify", INTACT, "typo.hint");
         assertPrints(2, "expected a segment id", "hint", "verify", store, "seven");

@@ -101,7 +101,7 @@ class LargeValuesTest {
         assertTrue(verify.out().contains(name + " at offset " + (HEADER + CHUNK)), verify.out());
         assertTrue(verify.out().contains("a chunk with checksum"), verify.out());
         assertTrue(verify.out().contains("1 damaged or missing: 7.8 KiB in 2 blobs"), verify.out());
-        assertTrue(verify.out().contains("agrees with every record"), "that says nothing about the keydir");
+        assertTrue(verify.out().contains("matches the segments"), "that says nothing about the keydir");
         assertEquals(3, CommandResult.of("get", store, "a").code());
         assertEquals(0, CommandResult.of("get", store, "b").code());
         CommandResult export = CommandResult.of("export", store);

@@ -68,7 +68,8 @@ class StandaloneFileTest {
         for (var damage : DamagedHints.all().entrySet()) {
             Path hint = copy(damage.getKey(), damage.getValue().apply(whole));
             int code = DETECTABLE_ONLY_IN_STORE.contains(damage.getKey()) ? 0 : 3;
-            assertSays(code, code == 0 ? "checksums are valid" : "damaged", CommandResult.of("hint", "show", hint));
+            String problem = damage.getKey().equals("newer-version") ? "unsupported format version" : "damaged";
+            assertSays(code, code == 0 ? "checksums are valid" : problem, CommandResult.of("hint", "show", hint));
             assertSays(code, code == 0 ? "hint checksums valid" : "expected", CommandResult.of("hint", "verify", hint));
         }
     }

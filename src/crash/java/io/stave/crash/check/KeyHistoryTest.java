@@ -119,7 +119,7 @@ class KeyHistoryTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyBugIsDetected(Bug bug) {
+    void checkerDetectsEachInjectedBug(Bug bug) {
         boolean counts = bug == Bug.ADDS_TWICE || bug == Bug.COUNTS_BACKWARDS;
         int convicted = 0;
         for (int seed = 0; seed < HISTORIES; seed++) {

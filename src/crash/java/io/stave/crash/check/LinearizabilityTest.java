@@ -201,7 +201,7 @@ class LinearizabilityTest {
 
     @ParameterizedTest
     @EnumSource
-    void everyBugIsDetected(Bug bug) {
+    void checkerDetectsEachInjectedBug(Bug bug) {
         int convicted = 0;
         for (long seed = 0; seed < HISTORIES; seed++) {
             convicted += Linearizability.violations(new Store(seed, bug).run()).isEmpty() ? 0 : 1;

@@ -10,6 +10,9 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.IModelTransformer;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Parameters;
 
 /** {@code stave restore}: creates a store from a checkpoint. */
@@ -19,10 +22,10 @@ import picocli.CommandLine.Parameters;
         description = {
             "",
             "Verifies every record of the checkpoint, copies it, and verifies the copy. If the checkpoint"
-                    + " is damaged, writes nothing and exits with 3. STORE is the checkpoint, or a store that no"
-                    + " process has open; it is only read.",
+                    + " is damaged, writes nothing and exits with 3.",
             ""
         },
+        modelTransformer = RestoreCommand.CheckpointParameter.class,
         footer = {"", "Example:", "  stave restore /backup/my-store restored"})
 public final class RestoreCommand extends ReportingCommand<CheckpointReport> {
 
@@ -31,6 +34,18 @@ public final class RestoreCommand extends ReportingCommand<CheckpointReport> {
             paramLabel = "DIRECTORY",
             description = "The destination. Created if it does not exist; must not already contain a store.")
     private @Nullable Path directory;
+
+    /** Replaces the inherited description of STORE, which here is the source. */
+    public static final class CheckpointParameter implements IModelTransformer {
+        @Override
+        public CommandSpec transform(CommandSpec command) {
+            PositionalParamSpec store = command.positionalParameters().get(0);
+            return command.remove(store)
+                    .addPositional(store.toBuilder()
+                            .description("The checkpoint, or a store that no process has open. It is only read.")
+                            .build());
+        }
+    }
 
     public RestoreCommand(Terminal terminal) {
         super(terminal);

@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
             "  stave put my-store planet world            a value from the command line",
             "  stave put my-store photo --file=photo.jpg  a value from a file",
             "  date | stave put my-store now              a value from standard input",
-            "  stave put my-store token abc --ttl=90m     a value that expires after 90 minutes",
+            "  stave put my-store token abc --ttl=90m     expires after 90 minutes",
             "  stave put --create new-store key value     creates the store"
         })
 public final class PutCommand extends KeyCommand {

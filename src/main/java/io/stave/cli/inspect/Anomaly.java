@@ -52,6 +52,15 @@ public record Anomaly(
     static final String RECOVERY_WITHOUT_INDEX =
             "opening the store does not need the index; ordered scans read and sort the segment instead";
 
+    /** What is expected of a file whose header is intact but has an unknown format version. */
+    static final String SUPPORTED_VERSION = "a format version that this release reads";
+
+    /** What to do with a file that was given to the wrong command, by its magic. */
+    private static final Map<String, String> ADVICE_BY_MAGIC = Map.of(
+            "STAVESEG", "this is a segment: inspect it with 'stave segment'",
+            "STAVEHNT", "this is a hint: inspect it with 'stave hint'",
+            "STAVEMAN", "this is a MANIFEST: inspect its store with 'stave info'");
+
     private static final Pattern PLAIN_PATH =
             Pattern.compile("(?!-)[\\p{L}\\p{N}_./:@+ " + (File.separatorChar == '\\' ? "\\\\" : "") + "-]+");
 
@@ -89,13 +98,10 @@ public record Anomaly(
 
     /** Damage in a file that is not part of a store. */
     static Anomaly standalone(String file, long offset, String expected, String actual) {
-        String recovery = "unknown: the file is not in a store";
-        String advice =
-                switch (actual) {
-                    case "STAVESEG" -> "this is a segment: inspect it with 'stave segment'";
-                    case "STAVEHNT" -> "this is a hint: inspect it with 'stave hint'";
-                    default -> "copy the file again, or inspect the original in the store";
-                };
+        String recovery = ADVICE_BY_MAGIC.containsKey(actual) ? "none needed" : "unknown: the file is not in a store";
+        String advice = expected.equals(SUPPORTED_VERSION)
+                ? "inspect it with the release that wrote it, or a newer one"
+                : ADVICE_BY_MAGIC.getOrDefault(actual, "copy the file again, or inspect the original in the store");
         return new Anomaly(Severity.DATA_LOST, file, offset, expected, actual, recovery, advice);
     }
 
@@ -115,7 +121,8 @@ public record Anomaly(
     }
 
     private static String rebuild(SegmentFiles files, ListedSegment segment) {
-        return "run '" + rebuildCommand(files, segment.id()) + "', or leave it to a long-running writer";
+        return "run '" + rebuildCommand(files, segment.id())
+                + "' while no writer has the store open, or restart the writer and let it run";
     }
 
     /** A path that a shell might interpret is left out, because no quoting suits every shell. */
@@ -205,6 +212,16 @@ public record Anomaly(
         String advice = "delete all *.hint while the store is closed: the next open reads the segments."
                 + " Report this: it is a bug";
         return new Anomaly(Severity.DATA_LOST, file, 0, expected, actual, recovery, advice);
+    }
+
+    /** Whether the file has a format version that this release cannot read. It need not be damaged. */
+    boolean isUnsupportedVersion() {
+        return expected.equals(SUPPORTED_VERSION);
+    }
+
+    /** Whether the file is another kind of store file than the command expects. */
+    boolean isOtherFileType() {
+        return ADVICE_BY_MAGIC.containsKey(actual);
     }
 
     /** Returns whether this anomaly results in the corruption exit code. */

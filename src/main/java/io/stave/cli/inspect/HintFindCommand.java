@@ -15,7 +15,9 @@ import io.stave.cli.terminal.Text;
 import io.stave.cli.terminal.TextTable;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -48,6 +50,12 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
     private static final int MAX_ROWS = 24;
     private static final int MAX_KEY_WIDTH = 72;
 
+    /** Keys that only a single server and a cluster node write, respectively. */
+    private static final List<String> SERVER_MARKERS = List.of("\377form", "\377applied");
+
+    /** The lowest first byte of a server's internal keys. */
+    private static final int FIRST_INTERNAL_PREFIX = 0xFA;
+
     @Parameters(index = "1", paramLabel = "KEY", description = "The key: text, or '0x' and hexadecimal digits.")
     private @Nullable String key;
 
@@ -59,6 +67,9 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
             description = "List every segment. By default, a store with more than 24 omits those whose filter"
                     + " excludes the key.")
     private boolean all;
+
+    /** How a server would store the key; null unless it is absent from a server's store. */
+    private @Nullable String serverKey;
 
     public HintFindCommand(Terminal terminal) {
         super(terminal);
@@ -73,9 +84,33 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
         }
         try (StoreView view = StoreView.open(store())) {
             progress.begin("searching the hints");
-            return new KeyFinder(view.directory(), parsed, progress)
-                    .find(view.manifest(), bytes.form().show(parsed), Instant.now());
+            KeyFindings found = lookUp(view, parsed, progress);
+            if (found.status() == Status.ABSENT && !hasServerPrefix(parsed) && isServerStore(view, progress)) {
+                serverKey = "0x00" + HexFormat.of().formatHex(parsed);
+            }
+            return found;
         }
+    }
+
+    private KeyFindings lookUp(StoreView view, byte[] wanted, ProgressReporter progress) throws IOException {
+        return new KeyFinder(view.directory(), wanted, progress)
+                .find(view.manifest(), bytes.form().show(wanted), Instant.now());
+    }
+
+    /** Whether the first byte is not text, which suggests that the user has already added a prefix. */
+    private static boolean hasServerPrefix(byte[] key) {
+        int first = Byte.toUnsignedInt(key[0]);
+        return first < ' ' || first >= FIRST_INTERNAL_PREFIX;
+    }
+
+    private boolean isServerStore(StoreView view, ProgressReporter progress) throws IOException {
+        for (String marker : SERVER_MARKERS) {
+            KeyFindings found = lookUp(view, marker.getBytes(StandardCharsets.ISO_8859_1), progress);
+            if (found.status() == Status.LIVE) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override
@@ -83,6 +118,11 @@ public final class HintFindCommand extends ReportingCommand<KeyFindings> {
         Style style = printer.style();
         printer.heading(Text.shorten(found.key(), MAX_KEY_WIDTH, style));
         printer.line(verdict(found, style));
+        if (serverKey != null) {
+            printer.line("This store belongs to a server, which prefixes each key with its namespace.");
+            printer.line("For the default namespace, look up " + serverKey + " (without --utf8 or --base64).");
+            printer.line("For another, replace 00 with the length of its name and the name, in hexadecimal.");
+        }
         List<Lookup> rows = found.segments().stream()
                 .filter(lookup -> all || found.segments().size() <= MAX_ROWS || lookup.source() != Source.FILTER)
                 .toList();

@@ -101,6 +101,10 @@ public final class HintShowCommand extends ReportingCommand<HintShowCommand.Hint
         for (HintFindings hint : found.hints()) {
             printer.heading(Text.safe(single ? hint.file() : hint.path()));
             printer.line("verdict", verdict(hint, printer.style()));
+            if (hint.segment().isUnknown() && hint.anomalies().stream().anyMatch(Anomaly::isOtherFileType)) {
+                hint.showAnomalies(printer);
+                continue;
+            }
             printer.line("segment", segment(hint.segment()));
             header(hint, printer);
             RecordStats entries = hint.entries();
@@ -121,7 +125,13 @@ public final class HintShowCommand extends ReportingCommand<HintShowCommand.Hint
     }
 
     private static String verdict(HintFindings found, Style style) {
+        if (found.anomalies().stream().anyMatch(Anomaly::isUnsupportedVersion)) {
+            return style.bad(style.cross() + " unsupported format version") + ": this release cannot read it";
+        }
         if (found.segment().isUnknown()) {
+            if (found.anomalies().stream().anyMatch(Anomaly::isOtherFileType)) {
+                return style.bad(style.cross() + " not a hint file");
+            }
             return found.isValid()
                     ? style.good(style.tick() + " checksums are valid") + ", but it was not compared with its segment"
                     : style.bad(style.cross() + " damaged");

@@ -132,7 +132,9 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
                                 " of memory, %.0f%% full",
                                 100 * found.keydir().load()));
         printer.line(
-                "store", found.storeId() + ", manifest " + found.generation() + ", version " + found.lastVersion());
+                "store",
+                found.storeId() + ", manifest generation " + found.generation() + ", last write version "
+                        + found.lastVersion());
     }
 
     private static void segments(List<StoreFindings.Segment> segments, ReportPrinter printer) {
@@ -195,7 +197,7 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
             return;
         }
         printer.heading("largest entries");
-        TextTable table = new TextTable("key", ">key", ">value", "segment file");
+        TextTable table = new TextTable("key", ">key size", ">value size", "segment file");
         for (StoreFindings.LargeEntry big : biggest) {
             table.row(
                     Text.shorten(big.key(), MAX_KEY_WIDTH, printer.style()),
@@ -217,8 +219,8 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
 
     private static void recovery(StoreFindings.Recovery recovery, ReportPrinter printer) {
         RecoveryReport report = recovery.report();
-        printer.heading("opening");
-        printer.line("took " + Units.duration(report.duration()) + ", read-only: "
+        printer.heading("time to open");
+        printer.line(Units.duration(report.duration()) + " (read-only): "
                 + report.segmentsFromHints() + " segments from hints, " + report.segmentsScanned()
                 + " scanned, " + Units.bytes(report.bytesScanned()) + " read");
         for (StoreFindings.Phase phase : recovery.phases()) {

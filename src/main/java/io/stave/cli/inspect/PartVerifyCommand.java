@@ -56,7 +56,7 @@ abstract class PartVerifyCommand extends ReportingCommand<VerifyResult> {
         return verification(
                 file,
                 found.segment(),
-                found.verifiedTo(),
+                sound ? found.verifiedTo() : found.fileLength(),
                 sound ? found.records().count() : null,
                 sound,
                 null,

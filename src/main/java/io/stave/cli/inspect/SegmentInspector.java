@@ -70,7 +70,7 @@ final class SegmentInspector {
             anomalies.add(Anomaly.standalone(
                     file.name(),
                     8,
-                    "a format version that this release reads",
+                    Anomaly.SUPPORTED_VERSION,
                     "format version " + e.found() + ", and this release reads versions up to " + e.supported()));
         }
         return new SegmentFindings(

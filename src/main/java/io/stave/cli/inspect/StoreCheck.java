@@ -80,12 +80,19 @@ final class StoreCheck {
                 segment.id(),
                 file.name(),
                 state,
-                found == null ? segment.length() : found.verifiedTo(),
+                length(segment, found),
                 found == null ? hint.entryCount() : recordCount(found),
                 found == null ? null : sound,
                 hintState));
         done += file.length();
         progress.at(done, total());
+    }
+
+    /** An active segment's file is preallocated, so its length is that of the records known to have been written. */
+    private static long length(ListedSegment segment, @Nullable SegmentFindings found) {
+        return found == null || segment.isSealed()
+                ? segment.length()
+                : Math.max(segment.length(), Math.max(found.verifiedTo(), found.synced()));
     }
 
     private static @Nullable Long recordCount(SegmentFindings found) {

@@ -155,7 +155,9 @@ public final class StoreView implements AutoCloseable {
     private String range() {
         long first = manifest.segments().get(0).id();
         long last = manifest.segments().get(manifest.segments().size() - 1).id();
-        return first == last ? "segment " + first : manifest.segments().size() + " from " + first + " to " + last;
+        return first == last
+                ? "segment " + first
+                : manifest.segments().size() + " segments with ids from " + first + " to " + last;
     }
 
     private static long id(String name) {

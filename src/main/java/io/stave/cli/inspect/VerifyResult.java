@@ -116,7 +116,7 @@ public record VerifyResult(
     /** Prints a row per segment, then each anomaly in full. */
     void show(ReportPrinter printer) {
         Style style = printer.style();
-        printer.heading("verified " + Text.safe(store));
+        printer.heading("checked " + Text.safe(store));
         TextTable table = new TextTable(">segment", "file", "state", ">bytes", ">records", "verdict");
         List<SegmentResult> rows = rowsToShow(segments);
         for (SegmentResult checked : rows) {
@@ -126,7 +126,7 @@ public record VerifyResult(
             table.row(
                     checked.id() == 0 ? style.none() : Long.toString(checked.id()),
                     Text.safe(checked.file()),
-                    checked.isStandalone() ? "no store" : checked.state(),
+                    checked.isStandalone() ? "standalone" : checked.state(),
                     unread ? style.none() : Units.bytes(checked.length()),
                     records == null ? "unknown" : Units.count(records),
                     unread ? style.dim("no hint yet") : verdict(checked, style));
@@ -140,7 +140,7 @@ public record VerifyResult(
             boolean good = keydir.wrong() == 0 && keydir.keys() == keydir.expected();
             printer.line("keydir "
                     + (good
-                            ? style.good(style.tick()) + " agrees with every record"
+                            ? style.good(style.tick()) + " matches the segments"
                             : style.bad(style.cross()) + " is wrong")
                     + ": " + Units.counted(keydir.keys(), "key") + ", from the hints");
         }
@@ -183,8 +183,16 @@ public record VerifyResult(
                 && (checked.hint() == null || checked.hint() == HintState.GOOD);
     }
 
-    private static String verdict(SegmentResult checked, Style style) {
-        String hint = hint(checked.hint(), style);
+    private boolean hasUnsupportedHint(SegmentResult checked) {
+        String hint = checked.isStandalone() ? checked.file() : checked.file().replaceFirst("\\.seg$", ".hint");
+        return checked.hint() == HintState.REJECTED
+                && anomalies.stream()
+                        .anyMatch(found ->
+                                found.isUnsupportedVersion() && found.file().equals(hint));
+    }
+
+    private String verdict(SegmentResult checked, Style style) {
+        String hint = hasUnsupportedHint(checked) ? style.bad("hint version unsupported") : hint(checked.hint(), style);
         if (checked.verified() == null) {
             return hint;
         }
@@ -202,7 +210,7 @@ public record VerifyResult(
             case MISSING -> style.dim("no hint");
             case REJECTED -> style.bad("hint damaged");
             case DIFFERENT -> style.bad("hint differs");
-            case NOT_COMPARED -> style.dim("hint checksums valid, not compared");
+            case NOT_COMPARED -> style.dim("hint checksums valid (contents unchecked)");
         };
     }
 }

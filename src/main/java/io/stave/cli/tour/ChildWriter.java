@@ -19,8 +19,8 @@ import java.util.stream.IntStream;
 
 /**
  * Drives the child process: starts it, sends it writes, records its acknowledgements, and kills it with SIGKILL once
- * half of the changes are acknowledged. It keeps one change in flight per writer thread, so the kill always lands in
- * the middle of writing.
+ * half of the changes are acknowledged. It keeps one change in flight per writer thread, so the kill is likely, but not
+ * certain, to interrupt a write.
  */
 final class ChildWriter {
 
@@ -78,14 +78,14 @@ final class ChildWriter {
 
     private KillResult run() throws IOException {
         int files = plan.files().size();
-        progress.step("a child JVM puts " + Units.counted(files, "file"));
+        progress.step("storing " + Units.counted(files, "file") + " from a child JVM");
         if (next().kind() != Ack.Kind.READY) {
             throw failure("it wrote before it was ready");
         }
         long begin = System.nanoTime();
         write(IntStream.range(0, files).mapToObj(plan::put).toList(), MAX_PUTS_IN_FLIGHT, files);
         Duration putting = Duration.ofNanos(System.nanoTime() - begin);
-        progress.step("the child overwrites and deletes, and will be killed");
+        progress.step("overwriting and deleting until the child JVM is killed");
         List<TourWrite> changes = plan.changes().stream().map(plan::change).toList();
         write(changes, ChildMain.WRITERS, changes.size() / 2);
         return kill(putting);

@@ -163,7 +163,7 @@ final class Tour {
     }
 
     private void check(String moment, Stave store) {
-        progress.step("comparing with the disk: " + moment);
+        progress.step("verifying against the source files: " + moment);
         TourChecker check = new TourChecker(plan, log, store::getEntry, TourFile::read);
         verdicts.add(check.run(moment, store.stats().keys(), done -> {
             workspace.checkRunning();

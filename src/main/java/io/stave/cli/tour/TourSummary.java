@@ -176,9 +176,9 @@ final class TourSummary {
         total("after", after, scale);
         MergeReport merge = result.merge();
         line(style.dim("merged in " + Units.duration(merge.duration()) + ": "
-                + Units.counted(merge.recordsCopied(), "record") + " copied, "
-                + Units.count(merge.recordsDropped()) + " garbage and "
-                + Units.counted(merge.tombstonesDropped(), "tombstone") + " dropped"));
+                + Units.counted(merge.recordsCopied(), "record") + " copied; dropped "
+                + Units.counted(merge.recordsDropped(), "dead record") + " and "
+                + Units.counted(merge.tombstonesDropped(), "tombstone")));
     }
 
     private void total(String label, List<SegmentStats> segments, long scale) {
@@ -253,11 +253,11 @@ final class TourSummary {
     private void conclusion() {
         long lost = result.lost();
         if (lost == 0) {
-            line(style.good(style.tick() + " lost 0") + "  all " + Units.count(result.writes())
+            line(style.good(style.tick() + " no data lost") + ": all " + Units.count(result.writes())
                     + " acknowledged writes survived, verified byte for byte");
             return;
         }
-        line(style.bad(style.cross() + " lost " + Units.count(lost)));
+        line(style.bad(style.cross() + " " + Units.counted(lost, "file") + " lost"));
         List<String> losses = new ArrayList<>();
         for (TourChecker.CheckResult verdict : result.verdicts()) {
             for (TourChecker.Loss loss : verdict.losses()) {

@@ -1,15 +1,15 @@
 package io.stave.engine.io;
 
 /**
- * Write sizes that suit the page cache. The kernel caches each write as one folio where it can, and the folio size
- * affects the speed of later mapped reads.
+ * Chooses the size of write calls so that later memory-mapped reads are fast; this class is not itself a cache. Where
+ * it can, Linux caches each write as one folio (a contiguous group of pages), so the write size sets the folio size.
  *
  * <ul>
- *   <li>A {@link #BLOCK} is mapped as a huge page, with one page fault and one TLB entry. Linux supports this for ext4
- *       since 6.16, and for XFS and others since 5.18. On older kernels it does no harm.
- *   <li>A {@link #PIECE} is the most that one fault maps otherwise. Larger folios make page reclaim more expensive,
- *       because the kernel must mark every page of a folio. With a full page cache, this size made gets 1.6 times as
- *       fast as 1 MiB writes did, and writes no slower.
+ *   <li>A {@link #BLOCK} (2 MiB) is mapped as a huge page, with one page fault and one TLB entry. Linux supports this
+ *       for ext4 since 6.16, and for XFS and others since 5.18. On older kernels it does no harm.
+ *   <li>A {@link #PIECE} (64 KiB) is the most that one page fault maps without huge pages. Larger folios make page
+ *       reclaim more expensive, because the kernel must mark every page of a folio. With a full page cache, this size
+ *       made gets 1.6 times as fast as 1 MiB writes did, and writes no slower.
  * </ul>
  */
 public final class PageCache {

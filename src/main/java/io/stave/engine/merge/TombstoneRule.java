@@ -12,10 +12,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which tombstones a merge may drop (I6): those whose key has no older record that a later recovery could find.
+ * Decides which tombstones a merge may drop (I6). Dropping one while an older record of its key remains on disk would
+ * resurrect the key at the next recovery.
  *
- * <p>That holds if every live segment with older sequences is either an input of the merge, or has a verified Bloom
- * filter that excludes the key. A segment without a usable filter retains every tombstone newer than its oldest record.
+ * <p>A tombstone may be dropped if every live segment with older records is either an input of the merge, or has a
+ * verified Bloom filter that excludes the key. A segment without a usable filter may contain any key, so all tombstones
+ * newer than its oldest record are kept.
  *
  * <p>The inputs' tombstones are first {@linkplain #consider collected} and then {@linkplain #evaluate evaluated}
  * together, one filter at a time. The heap therefore holds one filter plus 24 bytes per tombstone, for at most

@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Collects the mappings for a read-only store's next view. A mapped file stays readable after the writer's merge
- * deletes it.
+ * Memory-maps the segments that a read-only store needs when it opens or refreshes, reusing existing mappings of sealed
+ * segments. Mapping a file keeps it readable even if a merge in the writing process then deletes it.
  *
  * <p>Mappings never extend past the sealed or synced length, because the writer's recovery may truncate the rest (I9).
  */

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The read-only first phase of recovery (I10). Reads the segments that the MANIFEST lists, starts loading the keydir,
- * and produces a {@link RecoveryPlan}.
+ * The first phase of recovery, which decides what must be repaired without modifying any file (I10). It reads the
+ * segments listed in the MANIFEST, starts loading the keydir, and returns the repairs as a {@link RecoveryPlan}.
  *
- * <p>Unsealed segments are scanned in order, because where one ends decides whether the next is kept
- * ({@link UnsealedLog}). Sealed segments are loaded in parallel with that ({@link KeydirLoad}).
+ * <p>Unsealed segments are scanned in order, because a segment is kept only if its predecessor is complete
+ * ({@link UnsealedLog}). Sealed segments are loaded concurrently with that scan ({@link KeydirLoad}).
  */
 final class RecoveryInspection {
 

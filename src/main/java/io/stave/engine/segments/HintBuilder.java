@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes the hint of a sealed segment: one entry per key, for its latest record in that segment.
  *
- * <p>The first pass finds superseded records using an off-heap table, and the second writes the remaining ones in file
- * order. The first pass is skipped if the keys are known to be distinct. Both passes read the entries collected when
- * the segment was written, or else scan and verify the segment.
+ * <p>The first pass finds superseded records using an off-heap table; it is skipped if they are already known. The
+ * second passes the remaining records to a {@link HintWriter}, which sorts them by key. Both passes read the entries
+ * collected when the segment was written, or else scan and verify the segment.
  */
 public final class HintBuilder {
 

@@ -158,8 +158,9 @@ public final class BackupCommand {
                             : BackupCreator.run(repository, () -> CheckpointSocket.call(data), kept, progress::at),
                     e -> terminal.err().println("stave: old backups were not deleted: " + e.getMessage()));
             progress.close();
-            print(result.id() + " holds " + Units.bytes(result.backup().bytes()) + " up to version "
-                    + Units.count(result.backup().version()) + "; " + Units.bytes(result.bytes()) + " were new");
+            print("Created backup " + result.id() + ": "
+                    + Units.bytes(result.backup().bytes()) + " up to version "
+                    + Units.count(result.backup().version()) + ", " + Units.bytes(result.bytes()) + " copied");
         }
     }
 
@@ -249,7 +250,7 @@ public final class BackupCommand {
             header = "Restore a backup into the directory of a new server.",
             description = {
                 "",
-                "Then run 'stave serve' in that directory, or 'stave cluster create' to start a cluster from it. An interrupted restore resumes when it is run again.",
+                "Then run 'stave serve --data DIR', or 'stave cluster create' to start a cluster from it. An interrupted restore resumes when it is run again.",
                 ""
             })
     public static final class Restore extends TargetCommand {
@@ -279,8 +280,8 @@ public final class BackupCommand {
             progress.begin("restoring " + id);
             BackupRestorer.run(repository, found, data, progress::at);
             progress.close();
-            print(data + " has " + Units.bytes(found.bytes()) + " from " + found.time() + ", up to version "
-                    + Units.count(found.version()));
+            print("Restored " + Units.bytes(found.bytes()) + " to " + data + " from the backup of " + found.time()
+                    + ", up to version " + Units.count(found.version()));
             print("Start a server there: stave serve --data " + data);
         }
     }

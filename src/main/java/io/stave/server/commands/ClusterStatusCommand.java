@@ -88,7 +88,7 @@ public final class ClusterStatusCommand extends NodeCommand {
                         : spare < 0
                                 ? "Some requests wait until more nodes are healthy."
                                 : up == needed
-                                        ? "Every node that is up is needed"
+                                        ? "Losing any running node would stop reads and writes"
                                                 + (voters.size() < 3 ? "; three nodes survive the loss of one." : ".")
                                         : spare == 0
                                                 ? "Some requests wait if 1 more node is lost."
@@ -145,7 +145,7 @@ public final class ClusterStatusCommand extends NodeCommand {
             table.row(
                     Integer.toString(shard.number()),
                     shard.slots().toString(),
-                    shard.isLed() ? nodes.get(0) : "nobody",
+                    shard.isLed() ? nodes.get(0) : "none",
                     String.join(" ", nodes.subList(first, nodes.size())));
         }
         print("");

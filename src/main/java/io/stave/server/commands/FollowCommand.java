@@ -69,7 +69,7 @@ public final class FollowCommand implements Callable<Integer> {
     @Option(
             names = "--recopy",
             description = "Copy all keys again and delete those that the server lacks, even if it is another server"
-                    + " or has gone back to older data. Without this, follow stops in those cases.")
+                    + " or was restored to an earlier state. Without this, follow stops in those cases.")
     private boolean recopy;
 
     @Option(

@@ -272,7 +272,7 @@ public final class ServeCommand implements Callable<Integer> {
         }
         signal.started(server);
         if (isNew) {
-            terminal.out().println("There was no data in " + data.toAbsolutePath() + ": this is a new, empty store.");
+            terminal.out().println("Created a new, empty store in " + data.toAbsolutePath() + ".");
         }
         if (backups != null) {
             server.startBackups(backups);
@@ -391,10 +391,10 @@ public final class ServeCommand implements Callable<Integer> {
                 + (certificate == null ? "" : " --tls")
                 + (tokenIsNeeded ? " -a TOKEN" : "");
         return List.of(
-                "Stave serves " + data + ". Try" + (tokenIsNeeded ? ", replacing TOKEN with your token:" : ":"),
+                "Stave is serving " + data + ". Try" + (tokenIsNeeded ? ", replacing TOKEN with your token:" : ":"),
                 curl + "-X PUT --data-binary world " + url,
                 curl + url,
                 redisCli + " get hello",
-                "Or look at " + console + " in a browser.");
+                "Or open " + console + " in a browser.");
     }
 }

@@ -148,7 +148,8 @@ public final class AccessControl {
      */
     static void requireNonEmpty(Path file) throws IOException {
         if (!Files.exists(file) || Files.size(file) == 0) {
-            throw new IOException(file + " is empty or missing, although no token was revoked");
+            throw new IOException(
+                    file + " is unexpectedly empty or missing; to revoke tokens, use 'stave token delete'");
         }
     }
 

@@ -144,7 +144,7 @@ class TourTest {
     void summaryShowsNoLossAndFitsWithAndWithoutColour() {
         List<String> plain = TourSummary.of(result, new Style(false, true));
         String page = String.join("\n", plain);
-        assertTrue(page.contains("✔ lost 0  all " + result.writes() + " acknowledged writes survived"), page);
+        assertTrue(page.contains("✔ no data lost: all " + result.writes() + " acknowledged writes survived"), page);
         assertTrue(page.contains("80 files") && page.contains("exit code 137") && page.contains("█"), page);
         assertTrue(plain.stream().allMatch(line -> line.length() <= 80), page);
         assertFalse(page.contains("\u001b"), page);
@@ -164,8 +164,8 @@ class TourTest {
                 .mapToObj(file -> plan().files().get(file).name())
                 .toList();
         assertEquals(1, command(forgetting(Set.copyOf(victims)), folder.toString()));
-        assertTrue(out().contains("✘ lost 3"), out());
-        assertFalse(out().contains("lost 0"), out());
+        assertTrue(out().contains("✘ 3 files lost"), out());
+        assertFalse(out().contains("no data lost"), out());
         victims.forEach(name -> assertTrue(
                 out().contains(name + " is missing, though its put was acknowledged"), () -> name + "\n" + out()));
     }
@@ -173,9 +173,9 @@ class TourTest {
     @Test
     void successExitsWith0WithProgressOnStderr() throws IOException {
         assertEquals(0, command(Stave::open, folder.toString()));
-        assertTrue(out().contains("✔ lost 0"), out());
+        assertTrue(out().contains("✔ no data lost"), out());
         assertFalse(out().contains("stave: "), out());
-        assertTrue(err().contains("stave: a child JVM puts 80 files"), err());
+        assertTrue(err().contains("stave: storing 80 files from a child JVM"), err());
         assertTrue(err().contains("stave: merging"), err());
         assertFalse(err().contains("\r"), err());
     }

@@ -49,7 +49,7 @@ class SegmentSizingTest {
     }
 
     @Test
-    void logSegmentsAreFourTimesLongerWithLittleGarbage() {
+    void logSegmentLengthQuadruplesWhenGarbageIsLow() {
         Mapping nothing = new SimulatedDirectory().allocate(1);
         Segment segment = Segment.sealed(LogFile.STORE, 1, nothing, 1024 * MIB, 0, 1, 9, false);
         LiveSegments segments = new LiveSegments(List.of(segment));

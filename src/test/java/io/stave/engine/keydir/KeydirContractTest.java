@@ -168,7 +168,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void forEachVisitsEveryLocationWithTheFlag() {
+    void forEachVisitsOnlyEntriesWithTheGivenFlagOnceEach() {
         int keys = 1_000;
         for (int i = 0; i < keys; i++) {
             put(Fingerprints.mix(i), i, i, i, 1, i % 4, location);

@@ -209,7 +209,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void syncMarkerAfterTearCoversOnlyItsSyncedLength() throws IOException {
+    void tornRecordIsTruncatedIfALaterMarkerDoesNotCoverIt() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int forced = file.end();
         file.syncMarker().put(2, "torn", "2");

@@ -237,7 +237,7 @@ class HintBuilderTest {
 
     /** A key that was swept or deleted is not in the keydir when it is put again. */
     @Test
-    void keysPossiblyRemovedFromKeydirAreDeduplicated() throws IOException, BadHintException {
+    void keyPutAgainAfterExpiryOrDeleteHasOneHintEntry() throws IOException, BadHintException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int second = file.end();
         file.put(2, "a", "2");

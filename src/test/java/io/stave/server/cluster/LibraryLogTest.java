@@ -47,7 +47,7 @@ class LibraryLogTest {
     }
 
     @Test
-    void otherLibrariesAlsoLogWarnings() {
+    void librariesOtherThanJraftLogWarningsAndErrors() {
         log("org.example.Some");
         assertEquals(List.of("WARNING careful 2", "SEVERE broken 3", "SEVERE Fail to connect 10.0.0.1"), seen);
     }

@@ -107,7 +107,7 @@ class BackupCommandTest {
         try (Server server = start(data)) {
             put(server, "world");
             assertTrue(run(new BackupCommand.Create(terminal), directory.resolve("target"), "--data", data)
-                    .contains(" holds "));
+                    .contains("Created backup "));
         }
     }
 

@@ -200,11 +200,11 @@ class SettingsTest {
     void printedExamplesMatchTheSettings() {
         assertEquals(
                 List.of(
-                        "Stave serves stave-data. Try:",
+                        "Stave is serving stave-data. Try:",
                         "  curl -X PUT --data-binary world http://127.0.0.1:1/kv/hello",
                         "  curl http://127.0.0.1:1/kv/hello",
                         "  redis-cli -p 2 get hello",
-                        "Or look at http://127.0.0.1:1/ in a browser."),
+                        "Or open http://127.0.0.1:1/ in a browser."),
                 greeting(false));
         List<String> elsewhere = greeting(true, "--host", "::1");
         assertEquals("  curl -u :TOKEN http://[::1]:1/kv/hello", elsewhere.get(2));

@@ -196,7 +196,7 @@ public final class HintReader implements AutoCloseable {
     }
 
     /** Visits all entries in a single pass, so some may have been visited when it throws. */
-    void readOnce(FileWindow window, HintVisitor visitor) throws BadHintException {
+    public void readOnce(FileWindow window, HintVisitor visitor) throws BadHintException {
         try {
             open(window);
             walk(window, visitor);

@@ -3,8 +3,9 @@ package io.stave.engine.keydir.chronicle;
 import io.stave.engine.keydir.RecordOrder;
 
 /**
- * A map value: a record's location, plus its order, which matters only while the keydir is being filled. Not
- * thread-safe.
+ * The mutable value that the Chronicle Map keydir stores for each key: the record's segment, its packed location within
+ * that segment, and its {@link RecordOrder}. The order is needed only while the keydir is loaded, to decide which of
+ * two records of a key is newer. Not thread-safe.
  */
 final class MapValue {
 

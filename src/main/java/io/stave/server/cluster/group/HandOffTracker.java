@@ -8,11 +8,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Decides what log entries must record so that hand-offs arriving later can be checked for conflicts.
+ * Tracks whether any node may be accepting hand-offs: writes that a node without a majority stores locally and delivers
+ * to the leader later.
  *
- * <p>While any node may accept hand-offs, every delete leaves a timestamped record. That has a cost, so it stops once
- * all nodes report that they are quiet. A node withdraws that report four seconds before it accepts its first hand-off
- * ({@link GroupReachability}), and a report is trusted for only three.
+ * <p>A late hand-off must not resurrect a key that was deleted in the meantime, so while hand-offs are possible, every
+ * delete leaves a timestamped record. To avoid that cost, recording stops once all nodes report that they are quiet,
+ * meaning that they accept no hand-offs. A node withdraws that report four seconds before it accepts its first one
+ * ({@link GroupReachability}), and a report is trusted for only three, so recording resumes in time.
  */
 public final class HandOffTracker {
 

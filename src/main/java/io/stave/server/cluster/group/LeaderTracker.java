@@ -63,7 +63,7 @@ public final class LeaderTracker {
         leaderlessSeconds = 0;
         if (!node.equals(logged)) {
             logged = node;
-            LOG.log(level, (node.equals(self) ? "this node" : node.getEndpoint()) + " leads " + title);
+            LOG.log(level, (node.equals(self) ? "this node" : node.getEndpoint()) + " is now the leader of " + title);
         }
     }
 

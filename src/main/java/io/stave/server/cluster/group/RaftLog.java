@@ -292,7 +292,7 @@ public final class RaftLog implements LogStorage {
         }
         long next = entries.get(0).getId().getIndex();
         if (next != last + 1) {
-            LOG.log(Level.ERROR, "entry " + next + " cannot follow entry " + last + " of the Raft log");
+            LOG.log(Level.ERROR, "non-contiguous Raft log append: expected index " + (last + 1) + ", got " + next);
             return 0;
         }
         appending.begin();

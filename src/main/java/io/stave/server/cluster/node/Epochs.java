@@ -9,9 +9,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The cluster's history of forced recoveries. Each one drops the lost nodes and starts a new epoch. If two partitions
- * both recover, their histories decide which one survives: the one that dropped fewer nodes at the point where they
- * diverged. Later epochs do not affect the outcome, so all nodes on both sides agree whenever they meet.
+ * The cluster's history of forced recoveries ({@code stave cluster recover}). Each recovery removes the unreachable
+ * nodes from the cluster and starts a new, numbered epoch.
+ *
+ * <p>If both sides of a network partition are recovered, their histories diverge and only one side may continue. The
+ * first epoch in which they differ decides: the side that removed fewer nodes wins. Later epochs are ignored, so every
+ * node reaches the same decision whenever the two sides reconnect.
  *
  * @param all the epochs, oldest first
  * @param led the last epoch known to have had a leader. A later one has no writes: it is an attempted recovery that did

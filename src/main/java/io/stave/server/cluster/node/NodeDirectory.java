@@ -77,7 +77,8 @@ public final class NodeDirectory {
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
-                    "cannot record that this node must rejoin; the next start will detect it again: " + e);
+                    "failed to mark this node for rejoining; its lost state will be detected again at the next start: "
+                            + e);
         }
     }
 

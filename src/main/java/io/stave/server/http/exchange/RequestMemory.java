@@ -5,7 +5,10 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpVersion;
 import java.util.Map;
 
-/** Tracks the memory that one request holds within its connection's share. */
+/**
+ * Accounts for the memory that one HTTP request uses. Each reservation is charged to the connection's {@link Share} of
+ * the server's memory budget, and whatever is still reserved is released when the request ends.
+ */
 public final class RequestMemory {
 
     /** Number of copies of each character of the request head. */
