@@ -140,7 +140,13 @@
       <version>2.6.0</version>
     </dependency>
 
-    <!-- An application that uses an adapter adds its dependency itself. -->
+    <!-- An application that uses compression or an adapter adds the dependency itself. -->
+    <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+      <version>1.5.7-28</version>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
       <artifactId>micrometer-core</artifactId>
@@ -930,10 +936,7 @@
               <doclint>all,-missing</doclint>
               <failOnWarnings>true</failOnWarnings>
               <quiet>true</quiet>
-              <sourceFileExcludes>
-                <sourceFileExclude>io/stave/cli/**</sourceFileExclude>
-                <sourceFileExclude>io/stave/server/**</sourceFileExclude>
-              </sourceFileExcludes>
+              <sourceFileExcludes>io/stave/cli/**,io/stave/server/**</sourceFileExcludes>
               <!-- See the compiler arguments. -->
               <additionalOptions>--add-reads io.stave=ALL-UNNAMED</additionalOptions>
               <notimestamp>true</notimestamp>

@@ -23,6 +23,10 @@
         <exclude>META-INF/services/org.slf4j.*</exclude>
       </excludes>
     </fileSet>
+    <fileSet>
+      <directory>src/main/package/licences/zstd-jni</directory>
+      <outputDirectory>/META-INF/licences/zstd-jni</outputDirectory>
+    </fileSet>
   </fileSets>
   <dependencySets>
     <dependencySet>
@@ -30,6 +34,7 @@
       <useProjectArtifact>false</useProjectArtifact>
       <includes>
         <include>org.agrona:agrona</include>
+        <include>com.github.luben:zstd-jni</include>
         <include>info.picocli:picocli</include>
         <include>com.fasterxml.jackson.core:jackson-core</include>
       </includes>
@@ -41,6 +46,8 @@
           <exclude>META-INF/*LICENSE*</exclude>
           <exclude>META-INF/NOTICE*</exclude>
           <exclude>META-INF/maven/**</exclude>
+          <!-- zstd's native libraries, except for Linux, macOS and Windows on x86-64 and AArch64. -->
+          <exclude>%regex[(aix|freebsd|(linux|darwin|win)/(?!amd64|x86_64|aarch64)[^/]+)(/.*)?]</exclude>
         </excludes>
       </unpackOptions>
     </dependencySet>
@@ -50,6 +57,7 @@
       <useProjectArtifact>false</useProjectArtifact>
       <includes>
         <include>org.agrona:agrona</include>
+        <include>com.github.luben:zstd-jni</include>
         <include>info.picocli:picocli</include>
         <include>com.fasterxml.jackson.core:jackson-core</include>
       </includes>

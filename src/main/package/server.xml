@@ -38,6 +38,8 @@
           <exclude>META-INF/*LICENSE*</exclude>
           <exclude>META-INF/NOTICE*</exclude>
           <exclude>META-INF/maven/**</exclude>
+          <!-- zstd's native libraries, except for Linux, macOS and Windows on x86-64 and AArch64. -->
+          <exclude>%regex[(aix|freebsd|(linux|darwin|win)/(?!amd64|x86_64|aarch64)[^/]+)(/.*)?]</exclude>
           <exclude>META-INF/*.RSA</exclude>
           <exclude>META-INF/*.SF</exclude>
           <exclude>META-INF/services/java.security.Provider</exclude>
