@@ -10,7 +10,8 @@ module io.stave {
     requires static chronicle.bytes; // Chronicle Map keydir only
     requires static chronicle.map; // ditto
     requires static com.fasterxml.jackson.core; // command line only
-    requires static info.picocli; // ditto
+    requires static com.github.luben.zstd_jni; // compression only
+    requires static info.picocli; // command line only
     requires static io.netty.buffer; // server only
     requires static io.netty.codec; // ditto
     requires static io.netty.codec.http; // ditto

@@ -8,9 +8,10 @@ import java.util.Objects;
  * computes it without changing anything on disk, and later writes make its numbers stale. {@link Stave#merge()}
  * executes the whole plan, {@link Stave#merge(java.util.Collection)} any part of it.
  *
- * @param inputs the segments to merge, ordered by id; empty if nothing can be reclaimed
+ * @param inputs the segments to merge, ordered by id; empty if nothing can be reclaimed, compressed or decompressed
  * @param liveBytes bytes of live records to copy, which is also the free space required
- * @param reclaimableBytes bytes expected to be freed: dead records, plus the tombstones if none is still needed
+ * @param reclaimableBytes bytes expected to be freed: dead records, plus the tombstones if none is still needed. The
+ *     effect of compression is not included
  * @param excluded segments that were considered but left out, with the reasons
  * @since 0.1
  */

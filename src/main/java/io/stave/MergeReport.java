@@ -12,7 +12,8 @@ import java.util.Objects;
  * @param outputs ids of the segments written
  * @param bytesRead bytes read from the inputs
  * @param bytesWritten bytes written to the outputs
- * @param bytesReclaimed the reduction in total segment size. Input files are deleted once their last reader is done
+ * @param bytesReclaimed the reduction in total segment size, negative if values were decompressed. Input files are
+ *     deleted once their last reader is done
  * @param recordsCopied puts copied, with their versions unchanged
  * @param recordsDropped puts dropped because they were overwritten, deleted or expired
  * @param tombstonesKept tombstones copied because a segment outside this merge may hold an older record of their key,

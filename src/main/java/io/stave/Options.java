@@ -3,6 +3,7 @@ package io.stave;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,9 @@ public final class Options {
     private static final int MIN_CHUNK = 512;
     private static final int MAX_CHUNK = (int) (64 * MIB);
 
+    @SuppressWarnings("UnnecessaryLambda") // a single instance, so that equal options compare equal
+    private static final BooleanSupplier ALWAYS = () -> true;
+
     private static final Options DEFAULTS = new Options(new Builder());
 
     private final Durability durability;
@@ -43,6 +47,8 @@ public final class Options {
     private final Duration uploadLifetime;
     private final @Nullable Duration keepChanges;
     private final Keydir keydir;
+    private final @Nullable Compression compression;
+    private final BooleanSupplier compressionReady;
 
     private Options(Builder builder) {
         durability = builder.durability;
@@ -59,6 +65,8 @@ public final class Options {
         uploadLifetime = builder.uploadLifetime;
         keepChanges = builder.keepChanges;
         keydir = builder.keydir;
+        compression = builder.compression;
+        compressionReady = builder.compressionReady;
     }
 
     /** Mutable settings, initialized to the defaults. */
@@ -81,6 +89,11 @@ public final class Options {
 
         Keydir keydir = Keydir.COMPACT;
 
+        @Nullable
+        Compression compression;
+
+        BooleanSupplier compressionReady = ALWAYS;
+
         Builder() {}
 
         Builder(Options from) {
@@ -98,6 +111,8 @@ public final class Options {
             uploadLifetime = from.uploadLifetime;
             keepChanges = from.keepChanges;
             keydir = from.keydir;
+            compression = from.compression;
+            compressionReady = from.compressionReady;
         }
     }
 
@@ -171,6 +186,56 @@ public final class Options {
      */
     public Options keydir(Keydir keydir) {
         return with(builder -> builder.keydir = Objects.requireNonNull(keydir, "keydir"));
+    }
+
+    /**
+     * {@return how merges store values; default null, which compresses only if the store already has compressed
+     * segments}
+     *
+     * @since 0.4
+     */
+    public @Nullable Compression compression() {
+        return compression;
+    }
+
+    /**
+     * Turns compression on or off. Writes are always appended uncompressed. Background merges then convert each sealed
+     * segment that does not match this setting, and {@link Stave#merge()} converts all of them.
+     *
+     * <p>Without this option, a store that has compressed segments stays compressed, and any other stays uncompressed.
+     * Reads, including those of a read-only store, do not depend on it.
+     *
+     * @param compression how merges store values
+     * @return a copy with this setting
+     * @since 0.4
+     */
+    public Options compression(Compression compression) {
+        return compression(compression, ALWAYS);
+    }
+
+    /**
+     * Like {@link #compression(Compression)}, but the setting applies only while {@code ready} returns true. During a
+     * rolling upgrade, this defers compression until every process that reads the store's files supports it.
+     *
+     * @param compression how merges store values
+     * @param ready called whenever a merge is planned or started; must be thread-safe and must not block
+     * @return a copy with this setting
+     * @since 0.4
+     */
+    public Options compression(Compression compression, BooleanSupplier ready) {
+        return with(builder -> {
+            builder.compression = Objects.requireNonNull(compression, "compression");
+            builder.compressionReady = Objects.requireNonNull(ready, "ready");
+        });
+    }
+
+    /**
+     * {@return the condition under which {@link #compression()} applies; by default always true}
+     *
+     * @since 0.4
+     */
+    public BooleanSupplier compressionReady() {
+        return compressionReady;
     }
 
     /** {@return the maximum bytes of asynchronous writes in flight; default 8 MiB} */
@@ -419,7 +484,9 @@ public final class Options {
                 && blobChunkLength == that.blobChunkLength
                 && uploadLifetime.equals(that.uploadLifetime)
                 && Objects.equals(keepChanges, that.keepChanges)
-                && keydir == that.keydir;
+                && keydir == that.keydir
+                && compression == that.compression
+                && compressionReady.equals(that.compressionReady);
     }
 
     @Override
@@ -438,7 +505,9 @@ public final class Options {
                 blobChunkLength,
                 uploadLifetime,
                 keepChanges,
-                keydir);
+                keydir,
+                compression,
+                compressionReady);
     }
 
     @Override

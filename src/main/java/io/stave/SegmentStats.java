@@ -3,7 +3,8 @@ package io.stave;
 import java.util.Objects;
 
 /**
- * Point-in-time statistics of one segment. Apart from the file header, its bytes are live, dead or tombstones.
+ * Point-in-time statistics of one segment. Apart from the file header and any compression dictionary, its bytes are
+ * live, dead or tombstones. Compressed records count with their size on disk.
  *
  * @param id the id of the segment. A higher id means a newer file, but not necessarily newer records
  * @param fileName name of the segment within the store's directory

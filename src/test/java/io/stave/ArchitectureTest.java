@@ -152,6 +152,8 @@ class ArchitectureTest {
                 spring.or(resideInAPackage("org.springframework..")));
         forbid(not(nameMatching("io\\.stave\\.cache\\.JCache.*")), resideInAPackage("javax.cache.."));
 
+        forbid(not(resideInAPackage("io.stave.engine.format.compression")), resideInAPackage("com.github.luben.."));
+
         var chronicle = resideInAPackage("io.stave.engine.keydir.chronicle");
         forbid(not(chronicle), resideInAPackage("net.openhft.."));
         forbid(not(chronicle.or(nameMatching("io\\.stave\\.engine\\.KeydirHandle"))), chronicle);

@@ -73,7 +73,7 @@ public final class Engine extends AbstractStoreReader implements Stave {
 
     /** Implements {@link Stave#open(Path, Options)}. */
     public static Stave open(Path path, Options options) {
-        KeydirHandle.check(options.keydir()); // fail before creating the directory
+        StoreOpener.checkDependencies(options); // fail before creating the directory
         StoreDirectory directory;
         try {
             directory = options.createIfMissing() ? RealDirectory.create(path) : RealDirectory.open(path);

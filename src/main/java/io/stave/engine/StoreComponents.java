@@ -30,6 +30,7 @@ import io.stave.engine.log.Sealer;
 import io.stave.engine.log.SegmentHints;
 import io.stave.engine.log.WriteContext;
 import io.stave.engine.merge.BackgroundMerge;
+import io.stave.engine.merge.CompressionPolicy;
 import io.stave.engine.merge.MergeInputs;
 import io.stave.engine.merge.MergeRateLimiter;
 import io.stave.engine.merge.Merger;
@@ -191,7 +192,9 @@ public final class StoreComponents {
         this.sweeper = new Sweeper(writing, keydirUpdater, System::nanoTime);
         this.checkpoints = new Checkpoints(
                 directory, manifestEditor, writeQueue, log, sealer, snapshots, liveBlobs, load::await, health);
-        MergeInputs inputs = new MergeInputs(segments, sizing, space, reclaimer, manifestEditor.retention());
+        CompressionPolicy compression = new CompressionPolicy(options, directory, segments);
+        MergeInputs inputs =
+                new MergeInputs(segments, sizing, space, reclaimer, manifestEditor.retention(), compression);
         this.merger = new Merger(
                 writing, keydirUpdater, load::await, writeQueue, log, sealer, reclaimer, inputs, snapshots, sweeper);
         MergeRateLimiter limiter = new MergeRateLimiter(

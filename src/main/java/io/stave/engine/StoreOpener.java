@@ -1,11 +1,13 @@
 package io.stave.engine;
 
+import io.stave.Compression;
 import io.stave.Keydir;
 import io.stave.KeydirUnavailableException;
 import io.stave.Options;
 import io.stave.engine.blob.Blobs;
 import io.stave.engine.common.EventDispatcher;
 import io.stave.engine.disk.Reserve;
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.io.StoreDirectory;
@@ -29,7 +31,7 @@ public final class StoreOpener {
     /** Tests pass a low {@code eagerKeys} to have a small store loaded in the background. */
     public static StoreComponents open(StoreDirectory directory, Options options, boolean inline, long eagerKeys)
             throws IOException {
-        KeydirHandle.check(options.keydir());
+        checkDependencies(options);
         EventDispatcher events = new EventDispatcher(directory.path(), options.listener(), inline);
         Object begun = events.beginOpen();
         try {
@@ -40,6 +42,14 @@ public final class StoreOpener {
             events.notOpened(begun, e);
             events.close();
             throw e;
+        }
+    }
+
+    /** Throws if the options need an optional dependency that cannot be loaded. */
+    static void checkDependencies(Options options) {
+        KeydirHandle.check(options.keydir());
+        if (options.compression() == Compression.ZSTD) {
+            Dictionary.requireLibrary("The options select Compression.ZSTD");
         }
     }
 

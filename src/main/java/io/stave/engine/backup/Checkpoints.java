@@ -140,12 +140,13 @@ public final class Checkpoints {
                 throw new IllegalStateException(segment.name() + " is not sealed after the roll");
             }
             listed.add(ListedSegment.sealed(
-                    segment.storeId(),
-                    segment.id(),
-                    segment.length(),
-                    segment.digest(),
-                    segment.minSequence(),
-                    segment.maxSequence()));
+                            segment.storeId(),
+                            segment.id(),
+                            segment.length(),
+                            segment.digest(),
+                            segment.minSequence(),
+                            segment.maxSequence())
+                    .with(segment.compression()));
         }
         return listed;
     }

@@ -109,7 +109,7 @@ final class SegmentChanges {
      */
     void walk(long from, long end, Visitor visitor) throws IOException {
         SegmentWalk walk = WALK.get();
-        walk.open(file(), segment().storeId(), segment().id(), from, end);
+        walk.open(file(), segment(), from, end);
         try {
             RecordCursor record = walk.next();
             while (record != null && visit(record, visitor)) {

@@ -3,6 +3,7 @@ package io.stave.engine.disk;
 import io.stave.engine.format.manifest.ManifestFile;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.segments.LiveSegments;
+import java.util.List;
 
 /**
  * The amounts of disk space that are kept free, in bytes. {@link DiskSpace} explains why.
@@ -63,7 +64,9 @@ record DiskShares(long merge, long deletes, long hints, long hintUnderWay, long 
 
     /** The space a merge needs in addition to its output and hint. */
     static long mergeOverhead(LiveSegments segments, long volume) {
-        return ManifestFile.length(segments.list().size() + 1) + slack(volume);
+        List<Segment> listed = segments.list();
+        boolean compressed = listed.stream().anyMatch(Segment::isCompressed);
+        return ManifestFile.length(listed.size() + 1, compressed) + slack(volume);
     }
 
     /** The allowance for partially filled blocks. */

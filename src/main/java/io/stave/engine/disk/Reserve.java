@@ -117,7 +117,8 @@ public final class Reserve {
 
     /** Makes room for a MANIFEST with this many segments. Returns whether any space was freed. */
     public boolean shrinkForManifest(int segments) {
-        return shrink(2 * ManifestFile.length(segments)); // allows for partially filled blocks
+        // Doubling allows for partially filled blocks, and for the longer entries of a compressed store.
+        return shrink(2 * ManifestFile.length(segments, false));
     }
 
     /** Deletes the file, and returns whether any space was freed. */

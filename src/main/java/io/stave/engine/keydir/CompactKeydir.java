@@ -120,8 +120,9 @@ public final class CompactKeydir implements KeyDirectory {
     }
 
     @Override
-    public boolean replace(long high, int low, Key key, int segment, int offset, int newSegment, int newOffset) {
-        return stripes[stripeOf(high)].replace(nonZero(high), low, segment, offset, newSegment, newOffset);
+    public boolean replace(
+            long high, int low, Key key, int segment, int offset, int newSegment, int newOffset, int newLength) {
+        return stripes[stripeOf(high)].replace(nonZero(high), low, segment, offset, newSegment, newOffset, newLength);
     }
 
     @Override

@@ -68,14 +68,14 @@ public interface KeyDirectory extends AutoCloseable {
     boolean removeIf(long high, int low, Key key, int segment, int offset, Location previous);
 
     /**
-     * Repoints a key only if it still points to {@code segment} and {@code offset}, keeping its length and flags.
-     * Merges use this compare-and-set so that they never overwrite a concurrent put.
+     * Repoints a key only if it still points to {@code segment} and {@code offset}, keeping its flags. Merges use this
+     * compare-and-set so that they never overwrite a concurrent put. Compression may change the length.
      *
      * @return whether the key was repointed
-     * @throws IllegalArgumentException if the new offset is out of range
+     * @throws IllegalArgumentException if the new offset or length is out of range
      * @throws IllegalStateException if the keydir is closed
      */
-    boolean replace(long high, int low, Key key, int segment, int offset, int newSegment, int newOffset);
+    boolean replace(long high, int low, Key key, int segment, int offset, int newSegment, int newOffset, int newLength);
 
     /**
      * Visits, in no particular order, every location that has any of the given {@link Location#flags}. An entry cannot

@@ -74,15 +74,12 @@ public final class Location {
     }
 
     /**
-     * Returns a packed word with its offset replaced.
+     * Returns a packed word with the same flags and a new offset and length.
      *
-     * @throws IllegalArgumentException if the offset is negative
+     * @throws IllegalArgumentException if either is out of range
      */
-    public static long withOffset(long packed, int offset) {
-        if (offset < 0) {
-            throw new IllegalArgumentException("offset " + offset + ": must be in 0.." + MAX_OFFSET);
-        }
-        return packed & (1L << OFFSET_SHIFT) - 1 | (long) offset << OFFSET_SHIFT;
+    public static long relocate(long packed, int offset, int length) {
+        return pack(offset, length, (int) packed & MAX_FLAGS);
     }
 
     /** Extracts the offset from a packed word. */

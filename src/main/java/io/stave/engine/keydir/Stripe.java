@@ -209,13 +209,19 @@ final class Stripe {
         count = count - 1;
     }
 
-    synchronized boolean replace(long high, int low, int segment, int offset, int newSegment, int newOffset) {
+    synchronized boolean replace(
+            long high, int low, int segment, int offset, int newSegment, int newOffset, int newLength) {
         SlotTable current = openTable();
         int at = current.search(high, low);
         if (at < 0 || !pointsTo(current, at, segment, offset)) {
             return false;
         }
-        overwrite(current, at, newSegment, Location.withOffset(current.packed(at), newOffset), current.sequence(at));
+        overwrite(
+                current,
+                at,
+                newSegment,
+                Location.relocate(current.packed(at), newOffset, newLength),
+                current.sequence(at));
         return true;
     }
 

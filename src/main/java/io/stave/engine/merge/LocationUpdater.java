@@ -41,10 +41,11 @@ final class LocationUpdater {
     private final Location location = new Location();
     private final KeySlice key = new KeySlice();
 
-    // The current batch: fingerprints, offsets of the copies, and the end of each key in the buffer below.
+    // The current batch: fingerprints, offsets and lengths of the copies, and the end of each key in the buffer below.
     private final long[] highs = new long[BATCH_SIZE];
     private final int[] lows = new int[BATCH_SIZE];
     private final int[] offsets = new int[BATCH_SIZE];
+    private final int[] lengths = new int[BATCH_SIZE];
     private final int[] ends = new int[BATCH_SIZE];
     private ByteBuffer keys = ByteBuffer.allocate(1024);
     private int waiting;
@@ -74,7 +75,7 @@ final class LocationUpdater {
                 return false;
             }
             hint.read(entry -> {
-                add(copy, entry.buffer(), entry.keyPosition(), entry.keyLength(), entry.offset());
+                add(copy, entry.buffer(), entry.keyPosition(), entry.keyLength(), entry.offset(), entry.recordLength());
                 if (entry.hasExpiry()) {
                     copy.registerExpiry(entry.expiry());
                 }
@@ -98,7 +99,13 @@ final class LocationUpdater {
                     copy.addTombstone(record.length());
                     return;
                 }
-                add(copy, record.buffer(), record.keyPosition(), record.keyLength(), (int) record.offset());
+                add(
+                        copy,
+                        record.buffer(),
+                        record.keyPosition(),
+                        record.keyLength(),
+                        (int) record.offset(),
+                        record.length());
                 if (record.hasExpiry()) {
                     copy.registerExpiry(record.expiry());
                 }
@@ -111,7 +118,7 @@ final class LocationUpdater {
         moveAll(copy);
     }
 
-    private void add(Segment copy, ByteBuffer from, int keyPosition, int keyLength, int offset) {
+    private void add(Segment copy, ByteBuffer from, int keyPosition, int keyLength, int offset, int length) {
         int at = waiting == 0 ? 0 : ends[waiting - 1];
         if (keys.capacity() - at < keyLength) {
             keys = ByteBuffer.allocate(2 * (at + keyLength)).put(0, keys, 0, at);
@@ -121,6 +128,7 @@ final class LocationUpdater {
         highs[waiting] = fingerprint.high;
         lows[waiting] = fingerprint.low;
         offsets[waiting] = offset;
+        lengths[waiting] = length;
         ends[waiting] = at + keyLength;
         waiting++;
         if (waiting == BATCH_SIZE) {
@@ -136,7 +144,7 @@ final class LocationUpdater {
             at = ends[i];
             // The inputs hold one live record per key and never gain another, so a location in them is the original.
             if (reads.findPublished(highs[i], lows[i], key, location) && inputs.contains(location.segment)) {
-                keydirUpdater.move(highs[i], lows[i], key, location, copy, offsets[i]);
+                keydirUpdater.move(highs[i], lows[i], key, location, copy, offsets[i], lengths[i]);
             }
         }
         waiting = 0;

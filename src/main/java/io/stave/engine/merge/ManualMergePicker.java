@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A segment is selected if it has garbage, or tombstones that can probably be dropped. They can if every segment
  * with older records is either also an input or free of garbage: such a segment holds only live records, and a
  * tombstone never shadows a live record. The merge itself makes the final decision on each tombstone (I6).
+ *
+ * <p>A segment is also selected if it has to be compressed or decompressed.
  */
 public final class ManualMergePicker {
 
@@ -67,6 +69,11 @@ public final class ManualMergePicker {
      * @throws IllegalArgumentException if a chosen segment does not exist
      */
     static MergePlan plan(List<Candidate> segments, @Nullable Collection<Long> chosen) {
+        return plan(segments, chosen, Set.of());
+    }
+
+    /** Like {@link #plan(List, Collection)}, and selects the segments {@code toConvert} even without any gain. */
+    static MergePlan plan(List<Candidate> segments, @Nullable Collection<Long> chosen, Set<Long> toConvert) {
         if (chosen != null) {
             checkExist(segments, chosen);
         }
@@ -87,7 +94,7 @@ public final class ManualMergePicker {
         eligible.stream().filter(c -> c.dead() > 0).forEach(c -> withDead.add(c.stats.id()));
         for (Candidate candidate : eligible) {
             long gain = candidate.dead() + droppableTombstones(candidate, segments, withDead);
-            if (gain == 0) {
+            if (gain == 0 && !toConvert.contains(candidate.stats.id())) {
                 excluded.add(exclusion(candidate, NOTHING));
             } else {
                 inputs.add(candidate.stats);

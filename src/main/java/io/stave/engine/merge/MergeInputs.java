@@ -7,6 +7,7 @@ import io.stave.engine.disk.DiskPressure;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.MergeSpace;
 import io.stave.engine.disk.SegmentSizing;
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.segment.Segment;
 import io.stave.engine.segments.ChangeRetention;
 import io.stave.engine.segments.LiveSegments;
@@ -18,6 +19,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -32,37 +34,100 @@ public final class MergeInputs {
     private final DiskSpace space;
     private final Reclaimer reclaimer;
     private final ChangeRetention retention;
+    private final CompressionPolicy compression;
 
     public MergeInputs(
             LiveSegments segments,
             SegmentSizing sizing,
             DiskSpace space,
             Reclaimer reclaimer,
-            ChangeRetention retention) {
+            ChangeRetention retention,
+            CompressionPolicy compression) {
         this.segments = segments;
         this.sizing = sizing;
         this.space = space;
         this.reclaimer = reclaimer;
         this.retention = retention;
+        this.compression = compression;
     }
 
     /** Plans a manual merge of the chosen segments, or of all if {@code chosen} is null. */
     MergePlan planManual(@Nullable Collection<Long> chosen) {
-        return ManualMergePicker.plan(candidates(id -> null), chosen);
+        boolean compress = compression.compresses();
+        Set<Long> toConvert = segments.list().stream()
+                .filter(segment -> CompressionPolicy.needsConversion(segment, compress))
+                .map(Segment::id)
+                .collect(Collectors.toSet());
+        MergePlan plan = ManualMergePicker.plan(candidates(id -> null), chosen, toConvert);
+        long growth = compress
+                ? 0
+                : of(plan).stream()
+                        .mapToLong(input -> input.compression().savedBytes())
+                        .sum();
+        return new MergePlan(plan.inputs(), plan.liveBytes() + growth, plan.reclaimableBytes(), plan.excluded());
     }
 
     /**
-     * Plans a background round.
+     * Plans a background round. Reclaiming garbage takes precedence over compressing or decompressing.
      *
      * @param threads the number of threads that may work on it
      * @param refused returns why a segment is currently excluded, or null
      */
     MergePlan forBackground(MergePolicy policy, int threads, LongFunction<@Nullable String> refused)
             throws IOException {
-        return MergePicker.next(
+        MergePlan plan = MergePicker.next(
                 candidates(refused),
                 new MergePicker.Parameters(
                         policy, sizing.minGarbage(), sizing.now(), threads, space.roomForCopies(), pressure()));
+        List<Segment> toConvert = plan.isEmpty() ? nextToConvert(refused) : List.of();
+        if (toConvert.isEmpty()) {
+            return plan;
+        }
+        return new MergePlan(
+                toConvert.stream().map(Segment::stats).toList(),
+                toConvert.stream().mapToLong(MergeSpace::maxBytesToCopy).sum(),
+                toConvert.stream().mapToLong(Segment::deadBytes).sum(),
+                List.of());
+    }
+
+    /** Returns about one segment's worth of segments in the wrong encoding, as far as half of the free space allows. */
+    private List<Segment> nextToConvert(LongFunction<@Nullable String> refused) throws IOException {
+        boolean compress = compression.compresses();
+        List<Segment> waiting = segments.list().stream()
+                .filter(segment -> segment.state() == Segment.State.SEALED && !segment.damaged())
+                .filter(segment -> CompressionPolicy.needsConversion(segment, compress))
+                .filter(segment -> refused.apply(segment.id()) == null)
+                .toList();
+        if (waiting.isEmpty() || (!compress && pressure() != DiskPressure.NONE)) {
+            return List.of();
+        }
+        long budget = space.roomForCopies() / 2;
+        List<Segment> round = new ArrayList<>();
+        long bytes = 0;
+        for (Segment segment : waiting) {
+            long with = bytes + CompressionPolicy.bytesToCopy(segment, compress);
+            if (with <= budget && (round.isEmpty() || with <= sizing.now())) {
+                round.add(segment);
+                bytes = with;
+            }
+        }
+        return round;
+    }
+
+    /**
+     * Returns the dictionary for the outputs of a round, or null if they are to be uncompressed. A background round
+     * that has no room to decompress its inputs keeps them compressed, so that it can still reclaim their garbage.
+     */
+    @Nullable
+    Dictionary dictionaryFor(List<Segment> round, boolean background) throws IOException {
+        boolean compress = compression.compresses();
+        if (!compress && background && CompressionPolicy.anyCompressed(round)) {
+            long bytes = round.stream()
+                    .mapToLong(input -> CompressionPolicy.bytesToCopy(input, false))
+                    .sum();
+            compress = pressure() != DiskPressure.NONE || bytes > space.roomForCopies() / 2;
+        }
+        return compress ? compression.dictionaryFor(round, sizing.now()) : null;
     }
 
     /**
@@ -122,17 +187,19 @@ public final class MergeInputs {
      * those with the fewest live bytes come first.
      */
     List<Segment> nextRound(List<Segment> inputs) throws IOException {
+        boolean compress = compression.compresses();
+        ToLongFunction<Segment> cost = input -> CompressionPolicy.bytesToCopy(input, compress);
         long budget = space.roomForCopies() / 2;
-        if (MergeSpace.maxBytesToCopy(inputs.get(0)) > budget) {
+        if (cost.applyAsLong(inputs.get(0)) > budget) {
             // Wait for the inputs of earlier rounds to be deleted, then take the cheapest first.
             reclaimer.await();
             budget = space.roomForCopies() / 2;
-            inputs.sort(Comparator.comparingLong(MergeSpace::maxBytesToCopy));
+            inputs.sort(Comparator.comparingLong(cost));
         }
         List<Segment> round = new ArrayList<>();
         long bytes = 0;
         for (Segment input : inputs) {
-            bytes += MergeSpace.maxBytesToCopy(input);
+            bytes += cost.applyAsLong(input);
             if (!round.isEmpty() && bytes > budget) {
                 break;
             }

@@ -1,6 +1,7 @@
 package io.stave.engine.merge;
 
 import io.stave.engine.disk.DiskSpace;
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintBuffer;
 import io.stave.engine.format.hint.HintWriter;
 import io.stave.engine.format.manifest.ListedSegment;
@@ -11,6 +12,7 @@ import io.stave.engine.io.StoreId;
 import io.stave.engine.segments.SegmentWriter;
 import java.io.Closeable;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** Writes one output segment of a merge and collects its hint entries. Not thread-safe. */
 final class MergeOutput implements Closeable {
@@ -42,10 +44,17 @@ final class MergeOutput implements Closeable {
      * Creates the file.
      *
      * @param expected its expected length
+     * @param dictionary its dictionary, or null if it is uncompressed
      * @param hint receives the hint entries
      */
     static MergeOutput create(
-            StoreDirectory directory, StoreId storeId, long id, long expected, DiskSpace space, HintBuffer hint)
+            StoreDirectory directory,
+            StoreId storeId,
+            long id,
+            long expected,
+            @Nullable Dictionary dictionary,
+            DiskSpace space,
+            HintBuffer hint)
             throws IOException {
         SegmentWriter.Output output = (file, copies, position) -> {
             int bytes = copies.remaining();
@@ -53,17 +62,22 @@ final class MergeOutput implements Closeable {
             file.write(copies, position);
             space.round().copied(bytes);
         };
-        return new MergeOutput(SegmentWriter.create(directory, storeId, id, expected, output), hint);
+        return new MergeOutput(SegmentWriter.create(directory, storeId, id, expected, dictionary, output), hint);
     }
 
     long length() {
         return segment.length();
     }
 
-    /** Appends a copy of a verified record. */
-    void append(RecordCursor record) throws IOException {
-        segment.append(record);
-        addToHint(record, record.kind(), record.flags(), record.length());
+    /** Appends a copy of a verified record, with its value replaced unless {@code recoded} is null. */
+    void append(RecordCursor record, Recoder.@Nullable Value recoded) throws IOException {
+        long offset = segment.length();
+        if (recoded == null) {
+            segment.append(record);
+        } else {
+            segment.append(record, recoded.bytes(), recoded.compressed());
+        }
+        addToHint(record, record.kind(), record.flags(), (int) (segment.length() - offset));
     }
 
     /** Replaces a verified record with a tombstone of the same key and sequence, which is never longer. */

@@ -124,7 +124,9 @@ final class MergeWorker {
      * @throws UnmergeableSegmentException if an input cannot be merged
      */
     void copy() throws IOException {
-        scanAll(inputs, this::take);
+        try (Recoder recoder = new Recoder(context.dictionary())) {
+            scanAll(inputs, (input, record) -> take(input, record, recoder));
+        }
     }
 
     /** Fsyncs the outputs and writes their hints. */
@@ -223,13 +225,13 @@ final class MergeWorker {
         hash.hash(record.buffer(), record.keyPosition(), record.keyLength(), fingerprint);
     }
 
-    private void take(Segment input, RecordCursor record) throws IOException {
+    private void take(Segment input, RecordCursor record, Recoder recoder) throws IOException {
         hash(record);
         if (!record.tombstone() && isLive(input, record)) {
-            append(record, false);
+            append(record, recoder.recode(record), false);
             recordsCopied++;
         } else if (mayShadow(record) && mustKeep(input, record)) {
-            append(record, true);
+            append(record, null, true);
             tombstonesKept++;
         } else if (record.tombstone()) {
             tombstonesDropped++;
@@ -251,15 +253,16 @@ final class MergeWorker {
     }
 
     /** Remembers an output failure, so that it is not blamed on the input. */
-    private void append(RecordCursor record, boolean asTombstone) throws IOException {
+    private void append(RecordCursor record, Recoder.@Nullable Value recoded, boolean asTombstone) throws IOException {
+        int length = recoded == null ? record.length() : recoded.recordLength(record);
         try {
-            MergeOutput target = outputFor(record.length());
+            MergeOutput target = outputFor(length);
             if (asTombstone) {
                 target.appendTombstone(record);
             } else {
-                target.append(record);
+                target.append(record, recoded);
             }
-            moved(record.length());
+            moved(length);
         } catch (IOException e) {
             outputFailure = e;
             throw e;
@@ -314,6 +317,7 @@ final class MergeWorker {
                     context.store().manifestEditor().storeId(),
                     id,
                     outputLength,
+                    context.dictionary(),
                     context.store().space(),
                     hint);
             output = current;

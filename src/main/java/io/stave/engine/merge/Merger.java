@@ -14,6 +14,7 @@ import io.stave.engine.common.Failures;
 import io.stave.engine.common.StoreLog;
 import io.stave.engine.disk.DiskSpace;
 import io.stave.engine.disk.SegmentSizing;
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.Segment;
@@ -150,7 +151,7 @@ public final class Merger {
             while (!left.isEmpty()) {
                 List<Segment> round = inputs.nextRound(left);
                 left.removeAll(round);
-                run(round, merged, bytes -> {}, 1);
+                run(round, inputs.dictionaryFor(round, false), merged, bytes -> {}, 1);
                 settle();
             }
             count(merged);
@@ -186,7 +187,8 @@ public final class Merger {
             begin();
             merged.begin();
             List<Segment> planned = inputs.of(plan);
-            limiter.during(moved -> run(planned, merged, moved, threads));
+            Dictionary dictionary = inputs.dictionaryFor(planned, true);
+            limiter.during(moved -> run(planned, dictionary, merged, moved, threads));
             settle();
             count(merged);
         } catch (IOException e) {
@@ -249,17 +251,27 @@ public final class Merger {
         merging.unlock();
     }
 
-    /** Merges these inputs. If one is damaged or unreadable, the round restarts without it. */
-    private void run(List<Segment> inputs, MergeCounters merged, LongConsumer moved, int threads) throws IOException {
+    /**
+     * Merges these inputs. If one is damaged or unreadable, the round restarts without it.
+     *
+     * @param dictionary the dictionary of the outputs, or null if they are uncompressed
+     */
+    private void run(
+            List<Segment> inputs,
+            @Nullable Dictionary dictionary,
+            MergeCounters merged,
+            LongConsumer moved,
+            int threads)
+            throws IOException {
         List<Segment> sound = new ArrayList<>(inputs);
         while (!sound.isEmpty()) {
             ensureOpen();
-            MergeJob round = newRound(sound, moved, threads);
+            MergeJob round = newRound(sound, dictionary, moved, threads);
             List<Segment> copies = new ArrayList<>();
             try {
                 space.round().begin(sound);
                 round.copy();
-                if (!reclaims(round, sound)) {
+                if (!reclaims(round, sound) && !converts(sound, dictionary != null)) {
                     markEvaluated(sound);
                     sound.forEach(input -> merged.withoutGain.add(input.id()));
                     discard(round, copies, null);
@@ -289,9 +301,16 @@ public final class Merger {
         }
     }
 
-    private MergeJob newRound(List<Segment> sound, LongConsumer moved, int threads) {
+    private MergeJob newRound(List<Segment> sound, @Nullable Dictionary dictionary, LongConsumer moved, int threads) {
         MergeContext context = new MergeContext(
-                store, keydirUpdater, clock.forDropping(), inputs.retainAfter(), () -> closed, moved, storeLog);
+                store,
+                keydirUpdater,
+                clock.forDropping(),
+                inputs.retainAfter(),
+                dictionary,
+                () -> closed,
+                moved,
+                storeLog);
         return new MergeJob(context, sound, segments.list(), sizing.now(), threads);
     }
 
@@ -314,11 +333,20 @@ public final class Merger {
 
     /**
      * Whether the outputs are smaller than the inputs. {@link MergeInputs} can only estimate which tombstones are
-     * droppable.
+     * droppable. Lengths are compared uncompressed, so that a worse dictionary never keeps garbage from being dropped.
      */
     private static boolean reclaims(MergeJob round, List<Segment> inputs) {
-        long made = round.outputs().stream().mapToLong(ListedSegment::length).sum();
-        return made < inputs.stream().mapToLong(Segment::length).sum();
+        long made = round.outputs().stream()
+                .mapToLong(output -> output.compression().uncompressedLength(output.length()))
+                .sum();
+        long read = inputs.stream()
+                .mapToLong(input -> input.compression().uncompressedLength(input.length()))
+                .sum();
+        return made < read;
+    }
+
+    private static boolean converts(List<Segment> inputs, boolean compress) {
+        return inputs.stream().anyMatch(input -> CompressionPolicy.needsConversion(input, compress));
     }
 
     /**
@@ -397,14 +425,15 @@ public final class Merger {
     private Segment open(ListedSegment listed) throws IOException {
         try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
             return Segment.sealed(
-                    listed.storeId(),
-                    listed.id(),
-                    file.map(listed.length()),
-                    listed.length(),
-                    listed.digest(),
-                    listed.minSequence(),
-                    listed.maxSequence(),
-                    false);
+                            listed.storeId(),
+                            listed.id(),
+                            file.map(listed.length()),
+                            listed.length(),
+                            listed.digest(),
+                            listed.minSequence(),
+                            listed.maxSequence(),
+                            false)
+                    .with(listed.compression());
         }
     }
 

@@ -3,6 +3,7 @@ package io.stave.engine.readonly;
 import io.stave.RecoveryReport;
 import io.stave.engine.common.KeydirMemory;
 import io.stave.engine.common.ProgressMeter;
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
 import io.stave.engine.format.segment.ScanResult;
@@ -81,6 +82,9 @@ final class FullRefresh {
      * @throws io.stave.CorruptionException if a segment does not match its entry
      */
     void pin(boolean thorough) throws IOException {
+        if (manifest.hasCompressedSegments()) {
+            Dictionary.requireLibrary(directory.path() + " has compressed segments");
+        }
         for (ListedSegment listed : manifest.segments()) {
             if (listed.isSealed()) {
                 mappedSegments.pin(listed);
@@ -135,14 +139,15 @@ final class FullRefresh {
         List<Segment> segments = new ArrayList<>();
         for (ListedSegment listed : sealed) {
             segments.add(Segment.sealed(
-                    listed.storeId(),
-                    listed.id(),
-                    mappedSegments.pin(listed),
-                    listed.length(),
-                    listed.digest(),
-                    listed.minSequence(),
-                    listed.maxSequence(),
-                    listed.damaged()));
+                            listed.storeId(),
+                            listed.id(),
+                            mappedSegments.pin(listed),
+                            listed.length(),
+                            listed.digest(),
+                            listed.minSequence(),
+                            listed.maxSequence(),
+                            listed.damaged())
+                    .with(listed.compression()));
         }
         return segments;
     }

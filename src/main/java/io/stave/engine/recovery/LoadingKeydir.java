@@ -134,8 +134,9 @@ final class LoadingKeydir implements KeyDirectory {
     }
 
     @Override
-    public boolean replace(long high, int low, Key key, int segment, int offset, int newSegment, int newOffset) {
-        return complete().replace(high, low, key, segment, offset, newSegment, newOffset);
+    public boolean replace(
+            long high, int low, Key key, int segment, int offset, int newSegment, int newOffset, int newLength) {
+        return complete().replace(high, low, key, segment, offset, newSegment, newOffset, newLength);
     }
 
     @Override

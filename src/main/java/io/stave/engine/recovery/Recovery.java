@@ -6,6 +6,7 @@ import io.stave.RecoveryProgress.Phase;
 import io.stave.RecoveryReport;
 import io.stave.engine.common.ProgressMeter;
 import io.stave.engine.disk.Reserve;
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -108,6 +109,9 @@ public final class Recovery {
             install(Manifest.first(StoreId.random(), StoreSecret.random()).withKept(RetentionState.NOTHING_DROPPED));
         }
         Manifest manifest = ManifestFile.read(directory);
+        if (manifest.hasCompressedSegments()) {
+            Dictionary.requireLibrary(directory.path() + " has compressed segments");
+        }
         KeyHash hash = new KeyHash(manifest.secret().first(), manifest.secret().second());
         KeydirLoad load = new KeydirLoad(
                 directory, segment -> directory.open(SegmentNames.segment(segment.id())), hash, settings, progress);
@@ -208,14 +212,15 @@ public final class Recovery {
             }
             try (ReadableFile file = directory.open(SegmentNames.segment(listed.id()))) {
                 segments.add(Segment.sealed(
-                        listed.storeId(),
-                        listed.id(),
-                        file.map(listed.length()),
-                        listed.length(),
-                        listed.digest(),
-                        listed.minSequence(),
-                        listed.maxSequence(),
-                        listed.damaged()));
+                                listed.storeId(),
+                                listed.id(),
+                                file.map(listed.length()),
+                                listed.length(),
+                                listed.digest(),
+                                listed.minSequence(),
+                                listed.maxSequence(),
+                                listed.damaged())
+                        .with(listed.compression()));
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.stave.engine.repair;
 
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.hint.HintFile;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
@@ -181,9 +182,12 @@ public final class Repair {
             return null;
         }
         StoreId storeId = plan.manifest().storeId();
-        try (SegmentWriter repaired = SegmentWriter.create(directory, storeId, id, damage.end(), WritableFile::write)) {
+        Salvage salvage = new Salvage(directory, plan.manifest(), damage.segment(), damage.end());
+        Dictionary dictionary = damage.kept() > 0 ? salvage.dictionary() : null;
+        try (SegmentWriter repaired =
+                SegmentWriter.create(directory, storeId, id, damage.end(), dictionary, WritableFile::write)) {
             if (damage.kept() > 0) {
-                new Salvage(directory, plan.manifest(), damage.segment(), damage.end()).walk(repaired::append);
+                salvage.walk(repaired::append);
             }
             for (Damage.LostRecord record : known) {
                 repaired.appendTombstone(ByteBuffer.wrap(record.key()), 0, record.key().length, record.version());

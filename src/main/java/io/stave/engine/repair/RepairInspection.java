@@ -17,6 +17,9 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -159,10 +162,14 @@ final class RepairInspection {
         if (!segment.isSealed()) {
             return null;
         }
+        // A lost dictionary can leave as many ranges as there are records.
+        NavigableMap<Long, Long> ends = new TreeMap<>();
+        lost.forEach(range -> ends.merge(range.from(), range.to(), Math::max));
         try (HintReader hint =
                 HintReader.open(directory, segment.storeId(), segment.id(), segment.length(), segment.digest())) {
             hint.read(entry -> {
-                if (lost.stream().anyMatch(range -> range.from() <= entry.offset() && entry.offset() < range.to())) {
+                Map.Entry<Long, Long> range = ends.floorEntry((long) entry.offset());
+                if (range != null && entry.offset() < range.getValue()) {
                     records.add(new Damage.LostRecord(
                             entry.offset(), entry.recordLength(), entry.sequence(), entry.tombstone(), entry.key()));
                 }

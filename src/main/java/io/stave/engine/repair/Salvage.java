@@ -1,8 +1,10 @@
 package io.stave.engine.repair;
 
 import io.stave.CorruptionException;
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.manifest.Manifest;
+import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordSearch;
 import io.stave.engine.format.segment.RecordVisitor;
@@ -98,8 +100,32 @@ final class Salvage {
             if (record == null) {
                 return walk.offset();
             }
-            kept++;
-            visitor.record(record);
+            if (record.compressed() && record.dictionary() == null) {
+                loseUndecodable(record);
+            } else {
+                kept++;
+                visitor.record(record);
+            }
+        }
+    }
+
+    /** Counts an intact record as lost, because its dictionary is. Adjacent ones form a single range. */
+    private void loseUndecodable(RecordCursor record) {
+        long from = record.offset();
+        if (!lost.isEmpty() && lost.get(lost.size() - 1).to() == from) {
+            from = lost.remove(lost.size() - 1).from();
+        }
+        lost.add(new Damage.Range(from, record.offset() + record.length()));
+    }
+
+    /** Returns the segment's dictionary, or null if it is uncompressed or the dictionary is lost. */
+    @Nullable
+    Dictionary dictionary() throws IOException {
+        if (!segment.compression().isCompressed()) {
+            return null;
+        }
+        try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
+            return CompressedRecords.readDictionary(file, segment.storeId(), segment.id());
         }
     }
 

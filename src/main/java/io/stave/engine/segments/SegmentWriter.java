@@ -1,9 +1,12 @@
 package io.stave.engine.segments;
 
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.format.manifest.ListedSegment;
+import io.stave.engine.format.segment.CompressedRecords;
 import io.stave.engine.format.segment.Digest;
 import io.stave.engine.format.segment.RecordCursor;
 import io.stave.engine.format.segment.RecordFormat;
+import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
 import io.stave.engine.io.StoreDirectory;
@@ -13,10 +16,13 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a complete segment from verified records, for a merge or a repair. The copies keep their sequences but get new
  * checksums, which depend on their location.
+ *
+ * <p>A compressed segment starts and ends with its dictionary; see {@link CompressedRecords}.
  *
  * <p>The MANIFEST does not list the file yet, so a failure has no effect on the store. Not thread-safe.
  */
@@ -29,8 +35,10 @@ public final class SegmentWriter implements Closeable {
     private final WritableFile file;
     private final Output output;
     private final Digest digest;
+    private final @Nullable Dictionary dictionary;
     private ByteBuffer buffer;
     private long written;
+    private long savedBytes;
     private long minSequence = Long.MAX_VALUE;
     private long maxSequence;
 
@@ -41,27 +49,58 @@ public final class SegmentWriter implements Closeable {
         void write(WritableFile file, ByteBuffer bytes, long position) throws IOException;
     }
 
-    private SegmentWriter(StoreId storeId, long id, WritableFile file, ByteBuffer buffer, Output output) {
+    private SegmentWriter(
+            StoreId storeId,
+            long id,
+            WritableFile file,
+            ByteBuffer buffer,
+            Output output,
+            @Nullable Dictionary dictionary) {
         this.storeId = storeId;
         this.id = id;
         this.file = file;
         this.buffer = buffer;
         this.output = output;
         this.digest = new Digest(id);
+        this.dictionary = dictionary;
     }
 
     /**
      * Creates the file.
      *
      * @param expected its expected length, to avoid allocating an oversized buffer
+     * @param dictionary the dictionary of all compressed values, or null for an uncompressed segment
      */
-    public static SegmentWriter create(StoreDirectory directory, StoreId storeId, long id, long expected, Output output)
+    public static SegmentWriter create(
+            StoreDirectory directory,
+            StoreId storeId,
+            long id,
+            long expected,
+            @Nullable Dictionary dictionary,
+            Output output)
             throws IOException {
         // Allocate before creating the file, in case memory runs out.
-        int bytes = (int) Math.max(SegmentHeader.LENGTH, Math.min(BUFFER, expected));
+        int bytes = (int) Math.max(SegmentHeader.LENGTH + recordLength(dictionary), Math.min(BUFFER, expected));
         ByteBuffer buffer = ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
-        buffer.put(new SegmentHeader(storeId, id, 0, 0).encode());
-        return new SegmentWriter(storeId, id, directory.create(SegmentNames.segment(id)), buffer, output);
+        buffer.put(new SegmentHeader(storeId, id, 0, 0, dictionary != null).encode());
+        SegmentWriter writer =
+                new SegmentWriter(storeId, id, directory.create(SegmentNames.segment(id)), buffer, output, dictionary);
+        writer.appendDictionary(); // fits into the buffer, so it cannot fail
+        return writer;
+    }
+
+    private static int recordLength(@Nullable Dictionary dictionary) {
+        return dictionary == null ? 0 : RecordFormat.length(0, dictionary.length(), false);
+    }
+
+    private void appendDictionary() throws IOException {
+        if (dictionary != null) {
+            int length = recordLength(dictionary);
+            int at = reserve(length);
+            RecordFormat.putHeader(buffer, at, RecordFormat.DICTIONARY, 0, 0, 0, dictionary.length());
+            dictionary.copyTo(buffer, RecordFormat.valueOffset(at, 0, 0));
+            add(at, length);
+        }
     }
 
     /** The length so far, which is also the offset of the next record. */
@@ -74,13 +113,37 @@ public final class SegmentWriter implements Closeable {
         return maxSequence == 0;
     }
 
-    /** Appends a copy of a record, clearing its batch flag so that it stands alone (I5). */
+    /**
+     * Appends a copy of a record, clearing its batch flag so that it stands alone (I5). If it is compressed, this
+     * segment must have the same dictionary.
+     */
     public void append(RecordCursor record) throws IOException {
         int length = record.length();
         int at = reserve(length);
         buffer.put(at, record.buffer(), record.position(), length);
         RecordFormat.putFlags(buffer, at, record.flags() & ~RecordFormat.CONTINUES);
         add(at, length, record.sequence());
+        savedBytes += record.valueLength() - record.storedValueLength();
+    }
+
+    /**
+     * Appends a copy of a put whose value is encoded differently.
+     *
+     * @param value the uncompressed value, or a frame made with this segment's dictionary
+     */
+    public void append(RecordCursor put, ByteBuffer value, boolean compressed) throws IOException {
+        int flags = (put.flags() & RecordFormat.EXPIRY) | (compressed ? RecordFormat.COMPRESSED : 0);
+        int stored = (compressed ? CompressedRecords.PREFIX_LENGTH : 0) + value.remaining();
+        int length = RecordFormat.length(put.keyLength(), stored, put.hasExpiry());
+        int at = reserve(length);
+        buffer.put(at, put.buffer(), put.position(), length - stored); // for the expiry and the key
+        RecordFormat.putHeader(buffer, at, RecordFormat.PUT, flags, put.sequence(), put.keyLength(), stored);
+        if (compressed) {
+            buffer.putInt(at + length - stored, put.valueLength());
+        }
+        buffer.put(at + length - value.remaining(), value, value.position(), value.remaining());
+        add(at, length, put.sequence());
+        savedBytes += put.valueLength() - stored;
     }
 
     /** Appends a tombstone with this key and sequence. */
@@ -101,10 +164,14 @@ public final class SegmentWriter implements Closeable {
     }
 
     private void add(int at, int length, long sequence) {
-        digest.add(RecordFormat.writeChecksum(buffer, at, length, RecordFormat.mask(storeId, id, written + at)));
-        buffer.position(at + length);
+        add(at, length);
         minSequence = Math.min(minSequence, sequence);
         maxSequence = Math.max(maxSequence, sequence);
+    }
+
+    private void add(int at, int length) {
+        digest.add(RecordFormat.writeChecksum(buffer, at, length, RecordFormat.mask(storeId, id, written + at)));
+        buffer.position(at + length);
     }
 
     /** Writes out the buffer and ensures room for a record of {@code next} bytes. */
@@ -121,9 +188,11 @@ public final class SegmentWriter implements Closeable {
 
     /** Flushes and fsyncs the file, and returns its MANIFEST entry. */
     public ListedSegment finish() throws IOException {
+        appendDictionary();
         flush(0);
         file.force();
-        return ListedSegment.sealed(storeId, id, written, digest.value(), minSequence, maxSequence);
+        return ListedSegment.sealed(storeId, id, written, digest.value(), minSequence, maxSequence)
+                .with(new SegmentCompression(2L * recordLength(dictionary), savedBytes));
     }
 
     @Override

@@ -105,7 +105,7 @@ abstract class SegmentIterator {
             this.snapshot = snapshot;
             SegmentWalk opened = snapshot.takeWalk();
             Segment segment = extent.segment();
-            opened.open(file, segment.storeId(), segment.id(), from, extent.length());
+            opened.open(file, segment, from, extent.length());
             this.walk = opened;
         }
 

@@ -115,7 +115,7 @@ final class SnapshotKeys implements RangeSource {
         Segment segment = snapshot.segment(handle);
         long from = Integer.toUnsignedLong(offset);
         try {
-            open.open(snapshot.file(segment), segment.storeId(), segment.id(), from, from + length);
+            open.open(snapshot.file(segment), segment, from, from + length);
             RecordCursor record = open.next();
             if (record == null) {
                 throw new IOException(segment.name() + " has no record at offset " + from);

@@ -136,11 +136,11 @@ public final class KeydirUpdater {
     }
 
     /** Repoints a key to a merge's copy of its record, if the key is still at location {@code at}. Thread-safe. */
-    public void move(long high, int low, Key key, Location at, Segment copy, int offset) {
+    public void move(long high, int low, Key key, Location at, Segment copy, int offset, int length) {
         boolean blob = refersToBlob(at) && blobs.addCopy(at, copy.handle(), offset);
-        boolean moved = keydir.replace(high, low, key, at.segment, at.offset, copy.handle(), offset);
+        boolean moved = keydir.replace(high, low, key, at.segment, at.offset, copy.handle(), offset, length);
         if (moved) {
-            copy.addLive(at.length);
+            copy.addLive(length);
         }
         if (blob && moved) {
             blobs.remove(at.segment, at.offset);

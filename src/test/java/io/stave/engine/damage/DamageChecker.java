@@ -242,7 +242,7 @@ final class DamageChecker {
 
     private void checkNewerOrUnreadable(StaveException e) {
         if (e instanceof FormatVersionException newer) {
-            demand(touched.contains(newer.file()) && newer.found() == 2, "refused for another reason: " + e);
+            demand(touched.contains(newer.file()) && newer.found() == 3, "refused for another reason: " + e);
             return;
         }
         demand(e instanceof StoreIOException, "refused with " + e);

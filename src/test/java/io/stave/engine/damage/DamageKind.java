@@ -220,12 +220,12 @@ enum DamageKind {
         });
     }
 
-    /** Returns the file with the next format version in its header, and a valid checksum. */
+    /** Returns the file with format version 3, which only a hint may have, and a valid checksum. */
     static byte[] newer(byte[] file) {
         byte[] newer = file.clone();
         if (newer.length >= FileHeader.LENGTH) {
             ByteBuffer header = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
-            header.putInt(Long.BYTES, 2);
+            header.putInt(Long.BYTES, 3);
             FileHeader.writeChecksum(header);
         }
         return newer;

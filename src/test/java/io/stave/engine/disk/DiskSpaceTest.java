@@ -69,7 +69,7 @@ class DiskSpaceTest {
 
     /** Returns the space reserved for a merge: the copies, 25% for their hint, a MANIFEST, and partly filled blocks. */
     private static long merge(long copies, int segments) {
-        return copies * 5 / 4 + ManifestFile.length(segments + 1) + 8 * 4096;
+        return copies * 5 / 4 + ManifestFile.length(segments + 1, false) + 8 * 4096;
     }
 
     private static final long MERGE = merge(SEGMENT, 0);

@@ -24,7 +24,7 @@ class CompactKeydirTest {
         assertEquals(0, keydir.load());
         assertFalse(keydir.find(5, 5, location));
         assertFalse(keydir.remove(5, 5, location));
-        assertFalse(keydir.replace(5, 5, NONE, 0, 0, 1, 1));
+        assertFalse(keydir.replace(5, 5, NONE, 0, 0, 1, 1, 1));
         assertEquals(0, keydir.bytes());
     }
 

@@ -274,7 +274,7 @@ class ConcurrentKeydirTest {
                 int offset = location.offset;
                 int more = (segment + offset) % 2;
                 done = keydir.replace(
-                        COUNTER.high(), COUNTER.low(), COUNTER, segment, offset, segment + more, offset + 1 - more);
+                        COUNTER.high(), COUNTER.low(), COUNTER, segment, offset, segment + more, offset + 1 - more, 5);
             }
         }
         return null;

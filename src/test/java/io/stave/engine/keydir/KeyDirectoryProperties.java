@@ -102,9 +102,9 @@ class KeyDirectoryProperties {
             Place there = model.get(key);
             boolean expected = there != null && there.segment == place.segment && there.offset == place.offset;
             assertEquals(
-                    expected, keydir.replace(key.high(), key.low(), key, place.segment, place.offset, -7, 1 << 30));
+                    expected, keydir.replace(key.high(), key.low(), key, place.segment, place.offset, -7, 1 << 30, 77));
             if (there != null && expected) {
-                model.put(key, new Place(-7, 1 << 30, there.length, there.flags));
+                model.put(key, new Place(-7, 1 << 30, 77, there.flags));
             }
         }
     }

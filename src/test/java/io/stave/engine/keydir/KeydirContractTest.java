@@ -39,7 +39,7 @@ class KeydirContractTest {
     }
 
     private boolean replace(long high, int low, int segment, int offset, int newSegment, int newOffset) {
-        return keydir.replace(high, low, new Key(high, low), segment, offset, newSegment, newOffset);
+        return keydir.replace(high, low, new Key(high, low), segment, offset, newSegment, newOffset, 55);
     }
 
     @Test
@@ -70,7 +70,7 @@ class KeydirContractTest {
 
         assertTrue(replace(1, 2, 3, 4, 8, 9));
         find(1, 2, location);
-        assertLocation(8, 9, 5, 6);
+        assertLocation(8, 9, 55, 6);
         assertEquals(1, keydir.count());
     }
 

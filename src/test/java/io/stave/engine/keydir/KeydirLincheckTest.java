@@ -56,7 +56,7 @@ public class KeydirLincheckTest {
     @Operation
     public boolean replace(
             @Param(name = "key") int key, @Param(name = "place") int place, @Param(name = "place") int newPlace) {
-        return keydir.replace(high(key), key, print(key), place, place, newPlace, newPlace);
+        return keydir.replace(high(key), key, print(key), place, place, newPlace, newPlace, 1 + newPlace);
     }
 
     private static Key print(int key) {

@@ -19,7 +19,7 @@ class LocationProperties {
             @ForAll @IntRange(max = Location.MAX_OFFSET) int otherOffset) {
         long packed = Location.pack(offset, length, flags);
         assertLocation(segment, offset, length, flags, packed);
-        assertLocation(segment, otherOffset, length, flags, Location.withOffset(packed, otherOffset));
+        assertLocation(segment, otherOffset, length / 2, flags, Location.relocate(packed, otherOffset, length / 2));
     }
 
     @Example
@@ -35,7 +35,7 @@ class LocationProperties {
         assertThrows(IllegalArgumentException.class, () -> Location.pack(0, Location.MAX_LENGTH + 1, 0));
         assertThrows(IllegalArgumentException.class, () -> Location.pack(0, 0, -1));
         assertThrows(IllegalArgumentException.class, () -> Location.pack(0, 0, 128));
-        assertThrows(IllegalArgumentException.class, () -> Location.withOffset(0, -1));
+        assertThrows(IllegalArgumentException.class, () -> Location.relocate(0, -1, 0));
     }
 
     private static void assertLocation(int segment, int offset, int length, int flags, long packed) {

@@ -75,7 +75,7 @@ class KeydirUpdaterTest {
     @Test
     void mergeRepointsAnUnchangedKey() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, null);
-        keydirUpdater.move(HIGH, LOW, KEY, find(), copy, 640);
+        keydirUpdater.move(HIGH, LOW, KEY, find(), copy, 640, 100);
         assertEquals(640, find().offset);
         assertEquals(copy.handle(), find().segment);
         assertEquals(100, copy.liveBytes());
@@ -86,7 +86,7 @@ class KeydirUpdaterTest {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, null);
         Location seen = find();
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, RecordFormat.NO_EXPIRY, null);
-        keydirUpdater.move(HIGH, LOW, KEY, seen, copy, 640);
+        keydirUpdater.move(HIGH, LOW, KEY, seen, copy, 640, 100);
         assertEquals(164, find().offset);
         assertEquals(first.handle(), find().segment);
         assertEquals(0, copy.liveBytes());
@@ -98,7 +98,7 @@ class KeydirUpdaterTest {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, null);
         Location seen = find();
         keydirUpdater.delete(HIGH, LOW, KEY, first, 30);
-        keydirUpdater.move(HIGH, LOW, KEY, seen, copy, 640);
+        keydirUpdater.move(HIGH, LOW, KEY, seen, copy, 640, 100);
         assertFalse(keydir.find(HIGH, LOW, KEY, new Location()));
     }
 
@@ -142,7 +142,7 @@ class KeydirUpdaterTest {
     @Test
     void mergeMovesTheBlobReference() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, blob(7));
-        keydirUpdater.move(HIGH, LOW, KEY, find(), copy, 640);
+        keydirUpdater.move(HIGH, LOW, KEY, find(), copy, 640, 100);
         assertEquals(Location.BLOB, find().flags);
         assertEquals(List.of(blob(7)), List.copyOf(blobs.list()));
         keydirUpdater.delete(HIGH, LOW, KEY, first, 30);
@@ -154,7 +154,7 @@ class KeydirUpdaterTest {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, blob(7));
         Location seen = find();
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, RecordFormat.NO_EXPIRY, null);
-        keydirUpdater.move(HIGH, LOW, KEY, seen, copy, 640);
+        keydirUpdater.move(HIGH, LOW, KEY, seen, copy, 640, 100);
         assertEquals(List.of(blob(7)), blobs.takeUnreferenced());
         assertTrue(blobs.list().isEmpty());
     }

@@ -1,5 +1,6 @@
 package io.stave.engine.format.manifest;
 
+import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.io.StoreId;
 
 /**
@@ -14,6 +15,7 @@ import io.stave.engine.io.StoreId;
  * @param digest the digest, or 0 if active
  * @param minSequence a lower bound on the segment's sequences
  * @param maxSequence an upper bound on the segment's sequences, or 0 if active
+ * @param compression the effect of compression on the length
  */
 public record ListedSegment(
         StoreId storeId,
@@ -23,7 +25,8 @@ public record ListedSegment(
         long length,
         long digest,
         long minSequence,
-        long maxSequence) {
+        long maxSequence,
+        SegmentCompression compression) {
 
     public enum State {
         /** Being appended to, or waiting to be sealed. Recovery determines its length. */
@@ -48,13 +51,14 @@ public record ListedSegment(
     }
 
     public static ListedSegment active(StoreId storeId, long id, long baseSequence) {
-        return new ListedSegment(storeId, id, State.ACTIVE, false, 0, 0, baseSequence, 0);
+        return new ListedSegment(storeId, id, State.ACTIVE, false, 0, 0, baseSequence, 0, SegmentCompression.NONE);
     }
 
     /** Returns a sealed segment without known damage. */
     public static ListedSegment sealed(
             StoreId storeId, long id, long length, long digest, long minSequence, long maxSequence) {
-        return new ListedSegment(storeId, id, State.SEALED, false, length, digest, minSequence, maxSequence);
+        return new ListedSegment(
+                storeId, id, State.SEALED, false, length, digest, minSequence, maxSequence, SegmentCompression.NONE);
     }
 
     public boolean isSealed() {
@@ -63,11 +67,16 @@ public record ListedSegment(
 
     /** Returns a copy of this active segment with a synced length of {@code bytes}. */
     public ListedSegment withForced(long bytes) {
-        return new ListedSegment(storeId, id, state, damaged, bytes, digest, minSequence, maxSequence);
+        return new ListedSegment(storeId, id, state, damaged, bytes, digest, minSequence, maxSequence, compression);
     }
 
     /** Returns a copy marked as damaged. */
     public ListedSegment withDamage() {
-        return new ListedSegment(storeId, id, state, true, length, digest, minSequence, maxSequence);
+        return new ListedSegment(storeId, id, state, true, length, digest, minSequence, maxSequence, compression);
+    }
+
+    /** Returns a copy of this sealed segment with the given compression. */
+    public ListedSegment with(SegmentCompression newCompression) {
+        return new ListedSegment(storeId, id, state, damaged, length, digest, minSequence, maxSequence, newCompression);
     }
 }

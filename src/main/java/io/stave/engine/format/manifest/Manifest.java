@@ -159,6 +159,11 @@ public record Manifest(
         return withSegments(segments);
     }
 
+    /** Whether any segment is compressed, which requires format version 2 and zstd-jni. */
+    public boolean hasCompressedSegments() {
+        return segments.stream().anyMatch(segment -> segment.compression().isCompressed());
+    }
+
     /** Whether {@code id} is this store or one of its origins. */
     public boolean knows(StoreId id) {
         return id.equals(storeId) || origins.contains(id);

@@ -36,7 +36,7 @@ public final class ManifestFile {
             ByteBuffer header = FileHeader.read(file, ManifestFormat.MAGIC, ManifestFormat.VERSION);
             int count = ManifestFormat.count(header);
             int origins = ManifestFormat.origins(header);
-            long announced = ManifestFormat.length(count, origins);
+            long announced = ManifestFormat.length(FileHeader.version(header), count, origins);
             long length = file.length();
             if (length != announced || !ManifestFormat.withinLimits(count, origins)) {
                 throw new CorruptionException(
@@ -80,9 +80,10 @@ public final class ManifestFile {
         }
     }
 
-    /** Returns the size of a MANIFEST with this many segments and no origins. */
-    public static long length(int segments) {
-        return ManifestFormat.length(segments, 0);
+    /** Returns the size of a MANIFEST with this many segments, some of them compressed or none, and no origins. */
+    public static long length(int segments, boolean compressed) {
+        return ManifestFormat.length(
+                compressed ? ManifestFormat.VERSION : ManifestFormat.UNCOMPRESSED_VERSION, segments, 0);
     }
 
     /**

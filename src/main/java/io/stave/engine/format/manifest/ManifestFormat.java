@@ -3,6 +3,7 @@ package io.stave.engine.format.manifest;
 import io.stave.CorruptionException;
 import io.stave.FormatVersionException;
 import io.stave.engine.format.manifest.ListedSegment.State;
+import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.StoreId;
 import java.nio.ByteBuffer;
@@ -38,11 +39,18 @@ import org.jspecify.annotations.Nullable;
  * u32 CRC32C of everything before it. The {@link #HISTORY history} and the {@link #KEPT retention state} follow the
  * origins and are included in their count. State: 1 active, 2 sealed. Flags: 1 damaged. Origin: 0 for the store's own
  * segments, otherwise a 1-based index into the origins.
+ *
+ * <p>Version 2 is written only while a segment is compressed. It appends the two fields of {@link SegmentCompression}
+ * to each entry, as u64.
  */
 final class ManifestFormat {
 
     static final long MAGIC = FileHeader.magic("STAVEMAN");
-    static final int VERSION = 1;
+
+    /** The highest format version that can be read. */
+    static final int VERSION = 2;
+
+    static final int UNCOMPRESSED_VERSION = 1;
 
     private static final int SEQUENCE_CEILING_OFFSET = FileHeader.FIELDS_OFFSET;
     private static final int ID_CEILING_OFFSET = SEQUENCE_CEILING_OFFSET + 8;
@@ -51,6 +59,7 @@ final class ManifestFormat {
     private static final int SECRET_OFFSET = FileHeader.LENGTH;
     private static final int BODY_OFFSET = SECRET_OFFSET + 8 + 8;
     private static final int SEGMENT_LENGTH = 8 + 1 + 1 + 2 + 4 + 8 + 8 + 8 + 8;
+    private static final int COMPRESSION_LENGTH = 8 + 8;
     private static final int UNUSED_LENGTH = 4;
     private static final int CHECKSUM_LENGTH = 4;
 
@@ -81,11 +90,15 @@ final class ManifestFormat {
 
     private ManifestFormat() {}
 
-    /** Returns the file length for the given unsigned counts. */
-    static long length(int count, int origins) {
+    private static int entryLength(int version) {
+        return SEGMENT_LENGTH + (version > UNCOMPRESSED_VERSION ? COMPRESSION_LENGTH : 0);
+    }
+
+    /** Returns the file length for the given format version and unsigned counts. */
+    static long length(int version, int count, int origins) {
         return BODY_OFFSET
                 + StoreId.LENGTH * Integer.toUnsignedLong(origins)
-                + SEGMENT_LENGTH * Integer.toUnsignedLong(count)
+                + entryLength(version) * Integer.toUnsignedLong(count)
                 + UNUSED_LENGTH
                 + CHECKSUM_LENGTH;
     }
@@ -114,13 +127,14 @@ final class ManifestFormat {
             throw new IllegalArgumentException(segments.size() + " segments and " + origins.size()
                     + " origins exceed the MANIFEST limits of " + MAX_SEGMENTS + " and " + MAX_ORIGINS);
         }
-        ByteBuffer header = FileHeader.begin(MAGIC, VERSION, manifest.storeId(), manifest.generation());
+        int version = manifest.hasCompressedSegments() ? VERSION : UNCOMPRESSED_VERSION;
+        ByteBuffer header = FileHeader.begin(MAGIC, version, manifest.storeId(), manifest.generation());
         header.putLong(SEQUENCE_CEILING_OFFSET, manifest.sequenceCeiling());
         header.putLong(ID_CEILING_OFFSET, manifest.segmentIdCeiling());
         header.putInt(COUNT_OFFSET, segments.size());
         header.putInt(ORIGINS_OFFSET, origins.size());
         FileHeader.writeChecksum(header);
-        ByteBuffer file = ByteBuffer.allocate((int) length(segments.size(), origins.size()))
+        ByteBuffer file = ByteBuffer.allocate((int) length(version, segments.size(), origins.size()))
                 .order(ByteOrder.LITTLE_ENDIAN);
         file.put(header.duplicate().clear());
         file.putLong(manifest.secret().first()).putLong(manifest.secret().second());
@@ -132,6 +146,10 @@ final class ManifestFormat {
             file.putShort((short) 0).putInt(1 + origins.indexOf(segment.storeId()));
             file.putLong(segment.length()).putLong(segment.digest());
             file.putLong(segment.minSequence()).putLong(segment.maxSequence());
+            if (version > UNCOMPRESSED_VERSION) {
+                file.putLong(segment.compression().dictionaryBytes());
+                file.putLong(segment.compression().savedBytes());
+            }
         }
         file.putInt(0);
         file.putInt(checksum(file, file.position()));
@@ -203,11 +221,13 @@ final class ManifestFormat {
         FileHeader.verify(file, name, MAGIC, VERSION);
         int count = count(file);
         int origins = origins(file);
-        if (file.limit() != length(count, origins)) {
+        int version = FileHeader.version(file);
+        long announced = length(version, count, origins);
+        if (file.limit() != announced) {
             throw new CorruptionException(
                     name,
                     COUNT_OFFSET,
-                    length(count, origins) + " bytes for " + Integer.toUnsignedString(count) + " segments",
+                    announced + " bytes for " + Integer.toUnsignedString(count) + " segments",
                     file.limit() + " bytes");
         }
         int end = file.limit() - CHECKSUM_LENGTH;
@@ -228,7 +248,7 @@ final class ManifestFormat {
         int at = BODY_OFFSET + origins * StoreId.LENGTH;
         List<ListedSegment> segments = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
-            segments.add(segment(file, at + i * SEGMENT_LENGTH, stores, name));
+            segments.add(segment(file, at + i * entryLength(version), stores, name));
         }
         return manifest(file, name, stores, segments);
     }
@@ -275,7 +295,10 @@ final class ManifestFormat {
                     file.getLong(at + 16),
                     file.getLong(at + 24),
                     file.getLong(at + 32),
-                    file.getLong(at + 40));
+                    file.getLong(at + 40),
+                    FileHeader.version(file) > UNCOMPRESSED_VERSION
+                            ? new SegmentCompression(file.getLong(at + 48), file.getLong(at + 56))
+                            : SegmentCompression.NONE);
         } catch (IllegalArgumentException e) {
             throw invalid(name, at, e);
         }

@@ -1,6 +1,8 @@
 package io.stave.engine.format.segment;
 
+import io.stave.engine.format.compression.Dictionary;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A flyweight view of a verified record. The instance is reused, so it and its buffer are valid only until the visitor
@@ -16,6 +18,10 @@ public final class RecordCursor {
     private int flags;
     private int keyLength;
 
+    // Valid only for a compressed record.
+    private @Nullable Dictionary dictionary;
+    private String file = "";
+
     RecordCursor() {}
 
     void set(ByteBuffer newBuffer, int newPosition, long newOffset, int newLength) {
@@ -26,6 +32,12 @@ public final class RecordCursor {
         kind = RecordFormat.kind(newBuffer, newPosition);
         flags = RecordFormat.flags(newBuffer, newPosition);
         keyLength = RecordFormat.keyLength(newBuffer, newPosition);
+    }
+
+    /** Supplies what {@link #value()} needs for a compressed record. The dictionary is null if it is lost. */
+    void setDictionary(@Nullable Dictionary newDictionary, String newFile) {
+        dictionary = newDictionary;
+        file = newFile;
     }
 
     /** The offset of the record in its file. */
@@ -69,8 +81,25 @@ public final class RecordCursor {
         return keyLength;
     }
 
+    /** The length of {@link #value()}. */
     public int valueLength() {
+        return compressed()
+                ? CompressedRecords.uncompressedLength(buffer.array(), buffer.arrayOffset() + valuePosition())
+                : storedValueLength();
+    }
+
+    /** The bytes that the value takes in the record. */
+    public int storedValueLength() {
         return RecordFormat.valueLength(buffer, position);
+    }
+
+    public boolean compressed() {
+        return (flags & RecordFormat.COMPRESSED) != 0;
+    }
+
+    /** The dictionary that the value is compressed with; null if it is uncompressed or the dictionary is lost. */
+    public @Nullable Dictionary dictionary() {
+        return compressed() ? dictionary : null;
     }
 
     /** The little-endian buffer that holds the record. For absolute reads by the visiting thread only. */
@@ -100,9 +129,17 @@ public final class RecordCursor {
         return key;
     }
 
-    /** Returns a copy of the value. */
+    /**
+     * Returns a copy of the value, decompressed if necessary.
+     *
+     * @throws io.stave.CorruptionException if it cannot be decompressed
+     */
     public byte[] value() {
-        byte[] value = new byte[valueLength()];
+        if (compressed()) {
+            int at = buffer.arrayOffset() + valuePosition();
+            return CompressedRecords.decompress(dictionary, buffer.array(), at, storedValueLength(), file, offset);
+        }
+        byte[] value = new byte[storedValueLength()];
         buffer.get(valuePosition(), value);
         return value;
     }

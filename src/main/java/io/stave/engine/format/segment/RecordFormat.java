@@ -1,5 +1,6 @@
 package io.stave.engine.format.segment;
 
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.StoreId;
 import java.nio.ByteBuffer;
@@ -59,11 +60,17 @@ public final class RecordFormat {
      */
     public static final int LINK = 5;
 
+    /** Holds the dictionary of a compressed segment as its value. It has no key, flags or sequence. */
+    public static final int DICTIONARY = 6;
+
     /** Flag: an expiry field precedes the key. */
     public static final int EXPIRY = 1;
 
     /** Flag: the batch continues in the next record. */
     public static final int CONTINUES = 1 << 1;
+
+    /** Flag: the value of this put is compressed; see {@link CompressedRecords}. */
+    public static final int COMPRESSED = 1 << 2;
 
     /** The expiry value of a record that never expires. */
     public static final long NO_EXPIRY = 0;
@@ -118,10 +125,19 @@ public final class RecordFormat {
     public static boolean isValid(int kind, int flags, long sequence, int keyLength, int valueLength) {
         boolean lengths = keyLength >= 1 && keyLength <= MAX_KEY && valueLength >= 0 && valueLength <= MAX_VALUE;
         return switch (kind) {
-            case PUT, BLOB -> lengths && (flags & ~KNOWN_FLAGS) == 0 && sequence > 0;
+            case PUT, BLOB -> {
+                boolean compressible = kind == PUT && valueLength > CompressedRecords.PREFIX_LENGTH;
+                yield lengths && (flags & ~(KNOWN_FLAGS | (compressible ? COMPRESSED : 0))) == 0 && sequence > 0;
+            }
             case TOMBSTONE -> lengths && valueLength == 0 && (flags & ~CONTINUES) == 0 && sequence > 0;
             case SYNC_MARKER, LINK ->
                 keyLength == 0 && valueLength == 0 && flags == 0 && sequence >= SegmentHeader.LENGTH;
+            case DICTIONARY ->
+                keyLength == 0
+                        && valueLength >= 0
+                        && valueLength <= Dictionary.MAX_LENGTH
+                        && flags == 0
+                        && sequence == 0;
             default -> false;
         };
     }
@@ -239,10 +255,10 @@ public final class RecordFormat {
         return record.getInt(at + VALUE_LENGTH_OFFSET);
     }
 
-    /** Whether a verified record is a control record: a sync marker or a link. */
+    /** Whether a verified record is a control record: a sync marker, a link or a dictionary. */
     static boolean isControlRecord(ByteBuffer record, int at) {
         int kind = kind(record, at);
-        return kind == SYNC_MARKER || kind == LINK;
+        return kind == SYNC_MARKER || kind == LINK || kind == DICTIONARY;
     }
 
     /** The sequence field. A sync marker stores the synced offset here, and a link the previous segment's length. */

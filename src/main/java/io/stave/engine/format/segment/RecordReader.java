@@ -38,6 +38,7 @@ public final class RecordReader {
     private long sequence;
     private long expiry;
     private int headLength;
+    private boolean compressed;
 
     /** The sequence of the last record read. */
     public long sequence() {
@@ -50,7 +51,7 @@ public final class RecordReader {
     }
 
     /**
-     * Returns a copy of the value of the record at {@code offset}.
+     * Returns a copy of the value of the record at {@code offset}, decompressed if necessary.
      *
      * @throws CorruptionException if the record is corrupt
      * @throws KeyCollisionException if the record is valid but has a different key
@@ -65,7 +66,9 @@ public final class RecordReader {
                 crc.update(head, RecordFormat.CHECKED_FROM, length - RecordFormat.CHECKED_FROM);
                 checkCrc(segment, offset);
                 checkKey(segment, offset, key, keyOffset, keyLength);
-                return Arrays.copyOfRange(head, headLength, length);
+                return compressed
+                        ? decompress(segment, offset, head, headLength, length - headLength)
+                        : Arrays.copyOfRange(head, headLength, length);
             }
             byte[] value = new byte[length - headLength];
             bytes.get(offset + headLength, value);
@@ -73,10 +76,14 @@ public final class RecordReader {
             crc.update(value);
             checkCrc(segment, offset);
             checkKey(segment, offset, key, keyOffset, keyLength);
-            return value;
+            return compressed ? decompress(segment, offset, value, 0, value.length) : value;
         } catch (InternalError e) {
             throw unreadable(segment, offset, length, e);
         }
+    }
+
+    private static byte[] decompress(Segment segment, int offset, byte[] bytes, int at, int length) {
+        return CompressedRecords.decompress(segment.dictionary(), bytes, at, length, segment.name(), offset);
     }
 
     /**
@@ -146,6 +153,9 @@ public final class RecordReader {
             }
             RecordCursor cursor = new RecordCursor();
             cursor.set(record, 0, offset, length);
+            if (cursor.compressed()) {
+                cursor.setDictionary(segment.dictionary(), segment.name());
+            }
             return cursor;
         } catch (InternalError e) {
             throw unreadable(segment, offset, length, e);
@@ -166,11 +176,15 @@ public final class RecordReader {
     }
 
     /**
-     * Verifies a record and returns a zero-copy view of its value, which pins the mapping until the loan is closed.
-     * Throws like {@link #value}.
+     * Verifies a record and returns a zero-copy view of its value, which pins the mapping until the loan is closed. A
+     * compressed value is returned as a copy. Throws like {@link #value}.
      */
     public Loan lend(Segment segment, int offset, int length, byte[] key, int keyOffset, int keyLength) {
         verify(segment, offset, length, key, keyOffset, keyLength);
+        if (compressed) {
+            byte[] value = value(segment, offset, length, key, keyOffset, keyLength);
+            return new Loan(ByteBuffer.wrap(value).asReadOnlyBuffer(), sequence, null);
+        }
         Mapping lender = segment.mapping();
         return new Loan(lender.lend(offset + headLength, length - headLength), sequence, lender);
     }
@@ -180,13 +194,16 @@ public final class RecordReader {
      *
      * @param value a read-only, big-endian view, invalid once the loan is closed
      * @param sequence the record's sequence
-     * @param lender the pinned mapping
+     * @param lender the pinned mapping, or null if the value is a copy
      */
-    public record Loan(ByteBuffer value, long sequence, Mapping lender) implements AutoCloseable {
+    public record Loan(
+            ByteBuffer value, long sequence, @Nullable Mapping lender) implements AutoCloseable {
         /** Unpins the mapping. Must be called only once. */
         @Override
         public void close() {
-            lender.endLoan();
+            if (lender != null) {
+                lender.endLoan();
+            }
         }
     }
 
@@ -209,6 +226,7 @@ public final class RecordReader {
         headLength = RecordFormat.keyOffset(0, flags) + claimedKey;
         sequence = RecordFormat.sequence(headView, 0);
         long claimed = (long) headLength + RecordFormat.valueLength(headView, 0);
+        compressed = (flags & RecordFormat.COMPRESSED) != 0;
         boolean expires = (flags & RecordFormat.EXPIRY) != 0;
         expiry = expires ? RecordFormat.expiry(headView, 0) : RecordFormat.NO_EXPIRY;
         if (claimedKey != keyLength || claimed != length || headLength > length) {

@@ -1,11 +1,14 @@
 package io.stave.engine.format.segment;
 
+import io.stave.engine.format.compression.Dictionary;
 import io.stave.engine.io.ChecksumMask;
 import io.stave.engine.io.FileWindow;
 import io.stave.engine.io.ReadableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A sliding read buffer that loads and verifies the records of a segment without mapping it.
@@ -28,6 +31,12 @@ final class RecordWindow {
     private final CRC32C crc = new CRC32C();
     private long maskSeed;
     private long limit;
+    private @Nullable ReadableFile source;
+
+    // The segment's dictionary, read when the first compressed record is visited.
+    private boolean dictionaryRead;
+    private @Nullable Dictionary dictionary;
+    private @Nullable Segment dictionaryCache;
 
     // Details of the last corrupt record.
     private int storedChecksum;
@@ -44,11 +53,41 @@ final class RecordWindow {
         storedChecksum = 0;
         computedChecksum = 0;
         reason = "";
+        source = file;
+        forgetDictionary();
         window.open(file, newLimit);
+    }
+
+    /** Takes the dictionary from the segment that was just opened, instead of reading it again. */
+    void useDictionaryOf(Segment segment) {
+        dictionaryCache = segment;
+    }
+
+    private void forgetDictionary() {
+        dictionaryRead = false;
+        dictionary = null;
+        dictionaryCache = null;
+    }
+
+    /** Points a cursor to a verified record that is still in the window. */
+    void show(RecordCursor cursor, long at, int length) throws IOException {
+        cursor.set(window.buffer(), window.position(at), at, length);
+        if (cursor.compressed()) {
+            ReadableFile file = Objects.requireNonNull(source, "open a file first");
+            if (!dictionaryRead) {
+                dictionary = dictionaryCache == null
+                        ? CompressedRecords.readDictionary(file, maskSeed)
+                        : dictionaryCache.dictionary(file);
+                dictionaryRead = true;
+            }
+            cursor.setDictionary(dictionary, file.name());
+        }
     }
 
     /** Drops the buffer and the reference to the file, without closing the file. */
     void close() {
+        source = null;
+        forgetDictionary();
         window.close();
     }
 

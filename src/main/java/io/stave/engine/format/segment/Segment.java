@@ -1,10 +1,16 @@
 package io.stave.engine.format.segment;
 
 import io.stave.SegmentStats;
+import io.stave.StoreIOException;
+import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.io.MappedFile;
 import io.stave.engine.io.Mapping;
+import io.stave.engine.io.ReadableFile;
 import io.stave.engine.io.StoreId;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The in-memory state of a segment: its read mapping, lifecycle state and statistics.
@@ -42,6 +48,8 @@ public final class Segment {
     private volatile long maxSequence;
     private volatile boolean damaged;
     private volatile boolean tombstonesEvaluated;
+    private volatile SegmentCompression compression = SegmentCompression.NONE;
+    private volatile @Nullable Dictionary dictionary;
 
     private final AtomicLong tombstoneDebt = new AtomicLong();
     private final AtomicLong liveBytes = new AtomicLong();
@@ -91,6 +99,12 @@ public final class Segment {
         segment.maxSequence = maxSequence;
         segment.damaged = damaged;
         return segment;
+    }
+
+    /** Sets the compression from the MANIFEST entry, before the segment is shared. Returns this segment. */
+    public Segment with(SegmentCompression listed) {
+        compression = listed;
+        return this;
     }
 
     /**
@@ -147,6 +161,36 @@ public final class Segment {
     /** The used length, including the header. */
     public long length() {
         return length;
+    }
+
+    public SegmentCompression compression() {
+        return compression;
+    }
+
+    public boolean isCompressed() {
+        return compression.isCompressed();
+    }
+
+    /** Returns the dictionary, reading it from this segment's {@code file} on first use, or null if it is lost. */
+    @Nullable
+    Dictionary dictionary(ReadableFile file) throws IOException {
+        Dictionary known = dictionary;
+        if (known == null) {
+            known = CompressedRecords.readDictionary(file, storeId, id);
+            dictionary = known;
+        }
+        return known;
+    }
+
+    /** Like {@link #dictionary(ReadableFile)}, through the mapping. For use inside a reader epoch only. */
+    @Nullable
+    Dictionary dictionary() {
+        Dictionary known = dictionary;
+        try {
+            return known != null ? known : dictionary(new MappedFile(name, mapping));
+        } catch (IOException e) {
+            throw new StoreIOException(name + ": the dictionary cannot be read: " + e.getMessage(), e);
+        }
     }
 
     /** The digest of a sealed segment. */
@@ -213,7 +257,8 @@ public final class Segment {
 
     /** The total size of overwritten and deleted records and of sync markers. */
     public long deadBytes() {
-        return Math.max(0, length - SegmentHeader.LENGTH - liveBytes.get() - tombstoneBytes.get());
+        long records = length - SegmentHeader.LENGTH - compression.dictionaryBytes();
+        return Math.max(0, records - liveBytes.get() - tombstoneBytes.get());
     }
 
     /** Accounts for a record that the keydir now points to. */

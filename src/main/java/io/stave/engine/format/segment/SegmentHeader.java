@@ -26,8 +26,10 @@ import java.nio.ByteBuffer;
  * @param segmentId the id of this segment
  * @param baseSequence a lower bound on the segment's sequences; 0 for merge output
  * @param predecessorId the previous segment in the log, or 0 for a writer's first segment
+ * @param compressed whether the segment has a dictionary, which requires format version 2
  */
-public record SegmentHeader(StoreId storeId, long segmentId, long baseSequence, long predecessorId) {
+public record SegmentHeader(
+        StoreId storeId, long segmentId, long baseSequence, long predecessorId, boolean compressed) {
 
     /** The encoded length, which is also the offset of the first record. */
     public static final int LENGTH = FileHeader.LENGTH;
@@ -35,15 +37,22 @@ public record SegmentHeader(StoreId storeId, long segmentId, long baseSequence, 
     /** {@code STAVESEG}. */
     public static final long MAGIC = FileHeader.magic("STAVESEG");
 
-    /** The format version that is written, and the highest that can be read. */
-    public static final int VERSION = 1;
+    /** The highest format version that can be read. It is written only for compressed segments. */
+    public static final int VERSION = 2;
+
+    private static final int UNCOMPRESSED_VERSION = 1;
 
     private static final int BASE_SEQUENCE_OFFSET = FileHeader.FIELDS_OFFSET;
     private static final int PREDECESSOR_OFFSET = BASE_SEQUENCE_OFFSET + 8;
 
+    /** Creates the header of an uncompressed segment. */
+    public SegmentHeader(StoreId storeId, long segmentId, long baseSequence, long predecessorId) {
+        this(storeId, segmentId, baseSequence, predecessorId, false);
+    }
+
     /** Encodes the header into a new buffer, ready for writing. */
     public ByteBuffer encode() {
-        ByteBuffer header = FileHeader.begin(MAGIC, VERSION, storeId, segmentId);
+        ByteBuffer header = FileHeader.begin(MAGIC, compressed ? VERSION : UNCOMPRESSED_VERSION, storeId, segmentId);
         header.putLong(BASE_SEQUENCE_OFFSET, baseSequence);
         header.putLong(PREDECESSOR_OFFSET, predecessorId);
         FileHeader.writeChecksum(header);
@@ -79,6 +88,7 @@ public record SegmentHeader(StoreId storeId, long segmentId, long baseSequence, 
                 FileHeader.storeId(header),
                 FileHeader.id(header),
                 header.getLong(BASE_SEQUENCE_OFFSET),
-                header.getLong(PREDECESSOR_OFFSET));
+                header.getLong(PREDECESSOR_OFFSET),
+                FileHeader.version(header) > UNCOMPRESSED_VERSION);
     }
 }

@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
  * <p>It only reports the end and the reason for stopping ({@link ScanResult}). The grammar:
  *
  * <pre>
- *   Log   --> Link? (Batch | Sync marker)* End
+ *   Log   --> Link? (Batch | Sync marker | Dictionary)* End
  *   Batch --> Record[CONTINUES]* Record
  *   End   --> the limit | the end of the file | zeros up to the limit
  * </pre>
@@ -152,7 +152,7 @@ public final class SegmentScanner {
     private void visitBatch(long last, int lastLength, long next, RecordVisitor visitor) throws IOException {
         if (end == last) {
             if (!RecordFormat.isControlRecord(window.buffer(), window.position(last))) {
-                cursor.set(window.buffer(), window.position(last), last, lastLength);
+                window.show(cursor, last, lastLength);
                 visitor.record(cursor);
             }
             return;
@@ -164,7 +164,7 @@ public final class SegmentScanner {
             if (length == 0) {
                 throw new IOException("the bytes at offset " + at + " changed while the segment was read");
             }
-            cursor.set(window.buffer(), window.position(at), at, length);
+            window.show(cursor, at, length);
             visitor.record(cursor);
             at += length;
         }

@@ -40,6 +40,12 @@ public final class SegmentWalk {
         window.open(file, RecordFormat.maskSeed(storeId, segmentId), newEnd);
     }
 
+    /** Switches to a range of an open segment, whose dictionary is then read only once for all walks. */
+    public void open(ReadableFile file, Segment segment, long from, long newEnd) {
+        open(file, segment.storeId(), segment.id(), from, newEnd);
+        window.useDictionaryOf(segment);
+    }
+
     /** Drops the buffer and the reference to the file, without closing the file. Optional. */
     public void close() {
         window.close();
@@ -65,11 +71,12 @@ public final class SegmentWalk {
             }
             long found = at;
             int position = window.position(found);
-            at = found + length;
             if (!RecordFormat.isControlRecord(window.buffer(), position)) {
-                cursor.set(window.buffer(), position, found, length);
+                window.show(cursor, found, length);
+                at = found + length;
                 return cursor;
             }
+            at = found + length;
         }
         return null;
     }

@@ -74,8 +74,9 @@ public final class ChronicleKeydir implements KeyDirectory {
     }
 
     @Override
-    public boolean replace(long high, int low, Key key, int segment, int offset, int newSegment, int newOffset) {
-        return shard(high).replace(key, segment, offset, newSegment, newOffset);
+    public boolean replace(
+            long high, int low, Key key, int segment, int offset, int newSegment, int newOffset, int newLength) {
+        return shard(high).replace(key, segment, offset, newSegment, newOffset, newLength);
     }
 
     @Override

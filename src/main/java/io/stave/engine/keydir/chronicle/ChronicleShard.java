@@ -110,12 +110,12 @@ final class ChronicleShard {
         return remove(key, previous);
     }
 
-    synchronized boolean replace(Key key, int segment, int offset, int newSegment, int newOffset) {
+    synchronized boolean replace(Key key, int segment, int offset, int newSegment, int newOffset, int newLength) {
         Probe probe = Probe.of(key);
         if (!lookUp(probe) || !pointsTo(probe.value, segment, offset)) {
             return false;
         }
-        set(probe, true, newSegment, Location.withOffset(probe.value.packed, newOffset), probe.value.order);
+        set(probe, true, newSegment, Location.relocate(probe.value.packed, newOffset, newLength), probe.value.order);
         return true;
     }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.stave.CorruptionException;
 import io.stave.FormatVersionException;
 import io.stave.engine.format.manifest.ListedSegment.State;
+import io.stave.engine.format.segment.SegmentCompression;
 import io.stave.engine.io.FileHeader;
 import io.stave.engine.io.SimulatedDirectory;
 import io.stave.engine.io.StoreId;
@@ -45,7 +46,16 @@ class ManifestProperties {
                         any,
                         any,
                         any)
-                .as(ListedSegment::new);
+                .as((store, id, state, damaged, length, digest, min, max) -> new ListedSegment(
+                        store,
+                        id,
+                        state,
+                        damaged,
+                        length,
+                        digest,
+                        min,
+                        max,
+                        digest % 8 == 1 ? new SegmentCompression(length, id) : SegmentCompression.NONE));
         return Combinators.combine(
                         any,
                         any,
@@ -78,7 +88,15 @@ class ManifestProperties {
 
     private static ListedSegment owned(ListedSegment s, StoreId storeId) {
         return new ListedSegment(
-                storeId, s.id(), s.state(), s.damaged(), s.length(), s.digest(), s.minSequence(), s.maxSequence());
+                storeId,
+                s.id(),
+                s.state(),
+                s.damaged(),
+                s.length(),
+                s.digest(),
+                s.minSequence(),
+                s.maxSequence(),
+                s.compression());
     }
 
     @Property(tries = 300)
@@ -120,11 +138,11 @@ class ManifestProperties {
     void newerVersionThrowsFormatVersionException() throws IOException {
         byte[] bytes = bytes(Manifest.first(STORE, SECRET));
         ByteBuffer header = ByteBuffer.wrap(bytes).order(java.nio.ByteOrder.LITTLE_ENDIAN);
-        header.putInt(8, 2);
+        header.putInt(8, 3);
         FileHeader.writeChecksum(header);
         FormatVersionException e = assertThrows(FormatVersionException.class, () -> read(bytes));
         assertEquals(ManifestFile.NAME, e.file());
-        assertEquals(2, e.found());
+        assertEquals(3, e.found());
     }
 
     /** Such content was not written by this release, so it is rejected rather than interpreted. */

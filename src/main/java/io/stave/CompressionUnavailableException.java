@@ -1,0 +1,26 @@
+package io.stave;
+
+/**
+ * Thrown by an open that needs {@link Compression#ZSTD}, because the options select it or the store has compressed
+ * segments, if zstd-jni is missing or cannot load its native library. No data was changed.
+ *
+ * @since 0.4
+ */
+public final class CompressionUnavailableException extends StaveException {
+    private static final long serialVersionUID = 1L;
+
+    /**
+     * Reports that zstd-jni could not be loaded.
+     *
+     * @param reason why compression is needed, as the start of a sentence
+     * @param cause the error from loading the library
+     */
+    public CompressionUnavailableException(String reason, Throwable cause) {
+        super(
+                reason + ", but zstd-jni cannot be loaded: " + cause
+                        + ". Add the dependency com.github.luben:zstd-jni (module com.github.luben.zstd_jni). If it is"
+                        + " present, set the system property ZstdTempFolder to a writable directory that allows"
+                        + " execution.",
+                cause);
+    }
+}

@@ -1,0 +1,100 @@
+package io.stave.engine.format.compression;
+
+import io.stave.CompressionUnavailableException;
+import java.lang.ref.WeakReference;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.zip.DataFormatException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable Zstandard dictionary. zstd-jni is loaded only to train, compress or decompress, so that dictionaries can
+ * be verified and copied without it.
+ *
+ * <p>The garbage collector frees the native copy, so a reader can use a dictionary without a lock, even after its
+ * segment is gone. Thread-safe.
+ */
+public final class Dictionary {
+
+    /** The maximum length in bytes. */
+    public static final int MAX_LENGTH = 64 * 1024;
+
+    /** Compresses each value on its own. */
+    public static final Dictionary EMPTY = new Dictionary(new byte[0]);
+
+    /** Lets segments with equal dictionaries share one instance, which saves memory and CPU cache misses. */
+    private static final AtomicReferenceArray<@Nullable WeakReference<Dictionary>> RECENT =
+            new AtomicReferenceArray<>(256);
+
+    private final byte[] content;
+    private volatile @Nullable ZstdDecompressor decompressor;
+
+    private Dictionary(byte[] content) {
+        this.content = content;
+    }
+
+    /** Returns a dictionary that takes ownership of {@code content}. Equal content usually yields the same instance. */
+    public static Dictionary of(byte[] content) {
+        if (content.length == 0) {
+            return EMPTY;
+        }
+        int slot = Math.floorMod(Arrays.hashCode(content), RECENT.length());
+        WeakReference<Dictionary> reference = RECENT.get(slot);
+        Dictionary known = reference == null ? null : reference.get();
+        if (known != null && Arrays.equals(known.content, content)) {
+            return known;
+        }
+        Dictionary created = new Dictionary(content);
+        RECENT.set(slot, new WeakReference<>(created));
+        return created;
+    }
+
+    /** Trains a dictionary of at most {@code capacity} bytes. Returns {@link #EMPTY} if the samples are unsuitable. */
+    public static Dictionary train(List<byte[]> samples, int capacity) {
+        return of(ValueCompressor.train(samples, capacity));
+    }
+
+    /**
+     * Loads zstd-jni and its native library.
+     *
+     * @param reason why it is needed, for the error message
+     * @throws CompressionUnavailableException if that fails
+     */
+    public static void requireLibrary(String reason) {
+        try {
+            ZstdDecompressor.loadLibrary();
+        } catch (LinkageError e) {
+            throw new CompressionUnavailableException(reason, e);
+        }
+    }
+
+    public int length() {
+        return content.length;
+    }
+
+    /** Copies the content to position {@code at}. */
+    public void copyTo(ByteBuffer target, int at) {
+        target.put(at, content);
+    }
+
+    /** Returns a new compressor, which the caller must close. */
+    public ValueCompressor newCompressor() {
+        return new ValueCompressor(content);
+    }
+
+    /**
+     * Decompresses a frame into all of {@code target}.
+     *
+     * @throws DataFormatException if the frame is invalid or has a different length
+     */
+    public void decompress(byte[] source, int offset, int length, byte[] target) throws DataFormatException {
+        ZstdDecompressor known = decompressor;
+        if (known == null) {
+            known = new ZstdDecompressor(content); // a race only creates garbage
+            decompressor = known;
+        }
+        known.decompress(source, offset, length, target);
+    }
+}

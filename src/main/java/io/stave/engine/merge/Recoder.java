@@ -1,0 +1,61 @@
+package io.stave.engine.merge;
+
+import io.stave.engine.format.compression.Dictionary;
+import io.stave.engine.format.compression.ValueCompressor;
+import io.stave.engine.format.segment.CompressedRecords;
+import io.stave.engine.format.segment.RecordCursor;
+import io.stave.engine.format.segment.RecordFormat;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Converts values from the encoding of a merge's input to that of its output. Not thread-safe. */
+final class Recoder implements AutoCloseable {
+
+    private final @Nullable Dictionary dictionary;
+    private final @Nullable ValueCompressor compressor;
+
+    /** A value in its new encoding: a frame if it is compressed. Valid until the next call to {@link #recode}. */
+    record Value(ByteBuffer bytes, boolean compressed) {
+
+        /** The length of the copy of {@code original} that holds this value. */
+        int recordLength(RecordCursor original) {
+            int stored = (compressed ? CompressedRecords.PREFIX_LENGTH : 0) + bytes.remaining();
+            return RecordFormat.length(original.keyLength(), stored, original.hasExpiry());
+        }
+    }
+
+    /** {@code dictionary} is that of the output, or null if the output is uncompressed. */
+    Recoder(@Nullable Dictionary dictionary) {
+        this.dictionary = dictionary;
+        this.compressor = dictionary == null ? null : dictionary.newCompressor();
+    }
+
+    /**
+     * Returns the value to write, or null if the record can be copied as it is.
+     *
+     * @throws io.stave.CorruptionException if the value cannot be decompressed
+     */
+    @SuppressWarnings("ReferenceEquality") // an equal but distinct dictionary only costs time
+    @Nullable
+    Value recode(RecordCursor record) {
+        boolean unchanged = record.compressed()
+                ? dictionary != null && record.dictionary() == dictionary
+                : compressor == null || record.kind() != RecordFormat.PUT;
+        if (unchanged) {
+            return null;
+        }
+        byte[] value = record.value();
+        ByteBuffer frame = compressor == null ? null : compressor.compress(value);
+        if (frame != null) {
+            return new Value(frame, true);
+        }
+        return record.compressed() ? new Value(ByteBuffer.wrap(value), false) : null;
+    }
+
+    @Override
+    public void close() {
+        if (compressor != null) {
+            compressor.close();
+        }
+    }
+}
