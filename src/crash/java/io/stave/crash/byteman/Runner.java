@@ -54,7 +54,8 @@ final class Runner {
         this.experiment = experiment;
         this.scratch = scratch;
         this.random = new SplittableRandom(seed ^ experiment.name().hashCode());
-        this.settings = Settings.of(scratch.resolve("store"), scratch.directory("journals-1"), random.nextLong());
+        this.settings = Settings.of(scratch.resolve("store"), scratch.directory("journals-1"), random.nextLong())
+                .compressed(random.nextBoolean() || Boolean.getBoolean("stave.crash.compressed"));
     }
 
     /** Runs an experiment, and leaves its store, journals and output in {@code scratch}. */

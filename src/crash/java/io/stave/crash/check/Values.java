@@ -50,7 +50,7 @@ public final class Values {
             noise ^= noise << 13;
             noise ^= noise >>> 7;
             noise ^= noise << 17;
-            value[i] = (byte) noise;
+            value[i] = (byte) (count % 2 == 0 ? noise : noise & 0x0F); // every other value is compressible
         }
         ByteBuffer.wrap(value).putInt(CRC_AT, crc(value));
         return value;

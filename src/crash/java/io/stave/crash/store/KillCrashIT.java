@@ -64,7 +64,8 @@ class KillCrashIT {
         try {
             for (int cycle = 1; cycle <= times; cycle++) {
                 settings = settings.epoch(cycle, scratch.directory("journals-" + cycle))
-                        .largeValues(cycle % LARGE_VALUES_IN == 0);
+                        .largeValues(cycle % LARGE_VALUES_IN == 0)
+                        .compressed(cycle / 3 % 2 == 1);
                 runAndKill(settings, cycle % OPENING_IN == 0);
                 history.absorb(settings.journals(), History.NO_CUT);
                 RecoveryReport found = cycle % 2 == 0

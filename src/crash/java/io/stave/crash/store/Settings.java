@@ -1,5 +1,6 @@
 package io.stave.crash.store;
 
+import io.stave.Compression;
 import io.stave.Durability;
 import io.stave.Options;
 import io.stave.engine.format.blob.BlobReference;
@@ -23,6 +24,7 @@ import java.util.Map;
  * @param segmentLength the segment length in bytes
  * @param durability the durability of acknowledged writes
  * @param largeValues whether long values are stored as blobs
+ * @param compressed whether merges compress; if not, they decompress
  */
 public record Settings(
         Path store,
@@ -36,7 +38,8 @@ public record Settings(
         boolean merging,
         long segmentLength,
         Durability durability,
-        boolean largeValues) {
+        boolean largeValues,
+        boolean compressed) {
 
     /** Start of the keys that a writer always writes together, in order and in one batch. */
     static final int BATCH_BASE = 900_000;
@@ -49,7 +52,7 @@ public record Settings(
 
     /** Eight writers in SYNC, two readers, a merge in a loop, segments of 64 KiB. */
     public static Settings of(Path store, Path journals, long seed) {
-        return new Settings(store, journals, 1, seed, 8, 2, 0, 200, true, 64 * 1024, Durability.SYNC, false);
+        return new Settings(store, journals, 1, seed, 8, 2, 0, 200, true, 64 * 1024, Durability.SYNC, false, false);
     }
 
     /** Settings for the next run over the same store, with new journals, more keys and a new seed. */
@@ -68,7 +71,25 @@ public record Settings(
                 merging,
                 segmentLength,
                 durability,
-                largeValues);
+                largeValues,
+                compressed);
+    }
+
+    public Settings compressed(boolean on) {
+        return new Settings(
+                store,
+                journals,
+                epoch,
+                seed,
+                writers,
+                readers,
+                clients,
+                keys,
+                merging,
+                segmentLength,
+                durability,
+                largeValues,
+                on);
     }
 
     public Settings durability(Durability mode) {
@@ -102,11 +123,15 @@ public record Settings(
                 merge,
                 segmentLength,
                 mode,
-                blobs);
+                blobs,
+                compressed);
     }
 
     public Options options() {
-        Options options = Options.defaults().segmentLength(segmentLength).durability(durability);
+        Options options = Options.defaults()
+                .segmentLength(segmentLength)
+                .durability(durability)
+                .compression(compressed ? Compression.ZSTD : Compression.NONE);
         return largeValues ? options.blobThreshold(BLOB_THRESHOLD).blobChunkLength(BlobReference.MIN_CHUNK) : options;
     }
 
@@ -123,7 +148,8 @@ public record Settings(
                 "merging=" + merging,
                 "segmentLength=" + segmentLength,
                 "durability=" + (durability.isSync() ? "SYNC" : "OS"),
-                "largeValues=" + largeValues);
+                "largeValues=" + largeValues,
+                "compressed=" + compressed);
     }
 
     public static Settings parse(String[] arguments) {
@@ -144,6 +170,7 @@ public record Settings(
                 Boolean.parseBoolean(values.get("merging")),
                 Long.parseLong(values.get("segmentLength")),
                 values.get("durability").equals("SYNC") ? Durability.SYNC : Durability.OS,
-                Boolean.parseBoolean(values.get("largeValues")));
+                Boolean.parseBoolean(values.get("largeValues")),
+                Boolean.parseBoolean(values.get("compressed")));
     }
 }

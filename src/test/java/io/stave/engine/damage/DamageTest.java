@@ -44,6 +44,7 @@ class DamageTest {
             StoreImages.SMALL_CLOSED,
             StoreImages.SMALL_CRASHED,
             StoreImages.SMALL_BLOBS,
+            StoreImages.SMALL_COMPRESSED,
             StoreImages.LARGE_BLOBS);
 
     /**
@@ -59,7 +60,7 @@ class DamageTest {
 
     /** Covers hints, the MANIFEST, segments, blobs, upload journals and non-essential files. */
     @ParameterizedTest
-    @EnumSource(names = {"SMALL_CLOSED", "SMALL_CRASHED", "SMALL_BLOBS"})
+    @EnumSource(names = {"SMALL_CLOSED", "SMALL_CRASHED", "SMALL_BLOBS", "SMALL_COMPRESSED"})
     void noBitFlipOrTruncationYieldsWrongData(StoreImages small) {
         StoreImage image = small.get();
         List<DamagedStore> all = new ArrayList<>();

@@ -2,6 +2,7 @@ package io.stave.engine.damage;
 
 import io.stave.Batch;
 import io.stave.BlobUpload;
+import io.stave.Compression;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
@@ -35,6 +36,9 @@ final class StoreImageBuilder {
 
     /** Values over 100 bytes are stored as blobs. */
     static final Options LARGE_VALUES = OPTIONS.blobThreshold(100).blobChunkLength(512);
+
+    /** Merges compress, and values are compressible. */
+    static final Options COMPRESSED = OPTIONS.compression(Compression.ZSTD);
 
     private static final Instant FAR_FUTURE = Instant.ofEpochSecond(1L << 33);
 
@@ -102,7 +106,8 @@ final class StoreImageBuilder {
 
     /** Returns a value that is unique if it has at least eight bytes. */
     private byte[] value(int length) {
-        return Keys.value(1000 + states.size(), length);
+        int number = 1000 + states.size();
+        return options.compression() == null ? Keys.value(number, length) : Keys.text(number, length);
     }
 
     StoreImageBuilder put(int key, int length) {

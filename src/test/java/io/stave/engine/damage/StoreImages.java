@@ -59,6 +59,21 @@ enum StoreImages implements Supplier<StoreImage> {
             .upload(4, 20)
             .close()),
 
+    /** A compressed segment with a dictionary, and an uncompressed one that supersedes some of its records. */
+    SMALL_COMPRESSED(() -> {
+        StoreImageBuilder story = new StoreImageBuilder(StoreImageBuilder.COMPRESSED).open();
+        for (int i = 0; i < 36; i++) {
+            story.put(i, 300);
+        }
+        return story.put(40, 9)
+                .putExpiring(41, 200)
+                .merge()
+                .remember()
+                .put(1, 40)
+                .delete(2)
+                .close();
+    }),
+
     /** Many blobs, some of them released by a merge, deletes and puts. */
     LARGE_BLOBS(() -> {
         StoreImageBuilder story = new StoreImageBuilder(StoreImageBuilder.LARGE_VALUES).open();

@@ -1,5 +1,6 @@
 package io.stave.engine.enumeration;
 
+import io.stave.Compression;
 import io.stave.Durability;
 
 /**
@@ -45,6 +46,29 @@ final class MergeScripts {
         life.delete(2);
         life.merge();
         life.delete(5);
+        life.merge();
+    }
+
+    /** Compresses, merges compressed segments with uncompressed ones, and decompresses again. */
+    static void compressed(ScriptedStore life) {
+        life.compression(Compression.ZSTD);
+        twice(life);
+        life.close();
+        life.compression(Compression.NONE);
+        life.open();
+        life.put(3, 900);
+        life.merge();
+    }
+
+    /** Writes enough values for a dictionary to be trained. */
+    static void withDictionary(ScriptedStore life) {
+        life.compression(Compression.ZSTD);
+        life.open();
+        for (int i = 0; i < 30; i++) {
+            life.put(i % ScriptedStore.FRESH, i < 20 ? 200 : 1000);
+        }
+        life.merge();
+        life.delete(0);
         life.merge();
     }
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.Batch;
 import io.stave.BlobUpload;
+import io.stave.Compression;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
@@ -78,6 +79,7 @@ final class ScriptedStore {
     private @Nullable Stave store;
     private Durability durability = Durability.SYNC;
     private boolean killed;
+    private Options options = OPTIONS;
 
     /**
      * Starts from the given disk image.
@@ -114,6 +116,12 @@ final class ScriptedStore {
 
     // ---- the process
 
+    /** Sets the compression for later opens, and makes later values compressible. */
+    void compression(Compression compression) {
+        options = OPTIONS.compression(compression);
+        changes.useCompressibleValues();
+    }
+
     void open() {
         open(true, KeydirLoad.EAGER_KEYS);
     }
@@ -147,7 +155,7 @@ final class ScriptedStore {
         process.holdHints(!inline);
         begin("open", List.of());
         StoreDirectory seen = InterceptingDirectory.before(process, (what, file) -> watch.look());
-        Stave opened = Engine.open(seen, OPTIONS.clock(clock), inline, eagerKeys);
+        Stave opened = Engine.open(seen, options.clock(clock), inline, eagerKeys);
         StoreInternals.periodicSync(opened).neverIdle();
         store = opened;
         if (killed) {

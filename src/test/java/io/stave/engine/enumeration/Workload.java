@@ -52,7 +52,9 @@ enum Workload {
     BLOB(BlobScripts::written),
     BLOB_UNFORCED(BlobScripts::unforced),
     BLOB_UPLOADED(BlobScripts::uploaded),
-    BLOB_MERGED(BlobScripts::merged);
+    BLOB_MERGED(BlobScripts::merged),
+    COMPRESSED(MergeScripts::compressed),
+    COMPRESSED_WITH_DICTIONARY(MergeScripts::withDictionary);
 
     private final Script script;
 

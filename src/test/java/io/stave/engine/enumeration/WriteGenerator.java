@@ -19,6 +19,7 @@ final class WriteGenerator {
     private final TestClock clock;
     private final SplittableRandom random;
     private int made;
+    private boolean compressible;
 
     WriteGenerator(TestClock clock, long seed) {
         this.clock = clock;
@@ -34,7 +35,13 @@ final class WriteGenerator {
             throw new IllegalArgumentException("key " + key + " is the judge's");
         }
         int about = length < SHORT ? length : length - length / 8 + random.nextInt(length / 4 + 1);
-        return new Change(key, Keys.value(++made, about), life == 0 ? 0 : clock.millis() + life);
+        byte[] value = compressible ? Keys.text(++made, about) : Keys.value(++made, about);
+        return new Change(key, value, life == 0 ? 0 : clock.millis() + life);
+    }
+
+    /** Makes all later values compressible. */
+    void useCompressibleValues() {
+        compressible = true;
     }
 
     /** Returns a delete. */

@@ -20,6 +20,9 @@ public final class Keys {
         }
     }
 
+    private static final int WORD_LENGTH = 16;
+    private static final byte[] VOCABULARY = filled(-1, 12 * WORD_LENGTH);
+
     private Keys() {}
 
     public static byte[] key(int i) {
@@ -33,6 +36,19 @@ public final class Keys {
             ByteBuffer.wrap(value).putLong(0, number);
         }
         return value;
+    }
+
+    /** Like {@link #value}, but compressible, and more so with a dictionary. */
+    public static byte[] text(int number, int length) {
+        Random words = new Random(number);
+        ByteBuffer text = ByteBuffer.allocate(length + WORD_LENGTH);
+        while (text.position() < length) {
+            text.put(VOCABULARY, WORD_LENGTH * words.nextInt(VOCABULARY.length / WORD_LENGTH), WORD_LENGTH);
+        }
+        if (length >= Long.BYTES) {
+            text.putLong(0, number);
+        }
+        return Arrays.copyOf(text.array(), length);
     }
 
     private static byte[] filled(int seed, int length) {

@@ -2,6 +2,7 @@ package io.stave.engine.model;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.stave.Compression;
 import io.stave.Options;
 import io.stave.SegmentStats;
 import io.stave.Stave;
@@ -24,6 +25,7 @@ public final class SimulatedModelDisk implements ModelDisk {
 
     private final Options options;
     private final boolean sealsLate;
+    private int opens;
     private SimulatedDirectory directory = new SimulatedDirectory();
     private SimulatedProcess process = new SimulatedProcess(directory);
 
@@ -41,7 +43,9 @@ public final class SimulatedModelDisk implements ModelDisk {
     public Stave open() {
         process = new SimulatedProcess(directory);
         process.holdSealing(sealsLate);
-        return Engine.open(process, options, !sealsLate);
+        // A compressed store is decompressed now and then, so that it also holds both kinds of segment.
+        boolean decompress = options.compression() != null && ++opens % 3 == 0;
+        return Engine.open(process, decompress ? options.compression(Compression.NONE) : options, !sealsLate);
     }
 
     @Override

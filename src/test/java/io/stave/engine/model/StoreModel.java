@@ -357,7 +357,12 @@ public final class StoreModel {
     }
 
     private byte[] nextValue(int length) {
-        return Keys.value(++written, length);
+        return compresses() && written % 4 != 0 ? Keys.text(++written, length) : Keys.value(++written, length);
+    }
+
+    /** Whether merges may change the length of records. */
+    private boolean compresses() {
+        return disk.options().compression() != null;
     }
 
     void sync() {
@@ -426,7 +431,7 @@ public final class StoreModel {
 
     private void merged(MergeReport report) {
         assertTrue(report.damagedSegments().isEmpty());
-        if (!report.isEmpty()) {
+        if (!report.isEmpty() && !compresses()) {
             assertTrue(report.bytesReclaimed() > 0, report::toString);
         }
     }
@@ -567,18 +572,17 @@ public final class StoreModel {
             mayLive += length(key, hidden.get(i));
         }
         long unseenBytes = store.stats().space().liveBytes() - live;
-        assertTrue(unseenBytes >= 0 && unseenBytes <= mayLive, () -> unseenBytes + " bytes too many live");
-        assertTrue(unseen == 0 == (unseenBytes == 0));
+        assertTrue(unseenBytes <= mayLive, () -> unseenBytes + " bytes too many live");
+        assertTrue(compresses() || (unseenBytes >= 0 && unseen == 0 == (unseenBytes == 0)));
         List<byte @Nullable []> values = store.getAll(keys);
         for (int i = 0; i < Keys.COUNT; i++) {
             ModelValue held = expected.get(i);
             assertArrayEquals(held == null ? null : held.value(), values.get(i));
         }
         for (SegmentStats segment : store.stats().segments()) {
-            assertEquals(
-                    segment.length(),
-                    64 + segment.liveBytes() + segment.deadBytes() + segment.tombstoneBytes(),
-                    segment::toString);
+            long dictionaries =
+                    segment.length() - (64 + segment.liveBytes() + segment.deadBytes() + segment.tombstoneBytes());
+            assertTrue(dictionaries == 0 || (compresses() && dictionaries > 0), segment::toString);
             assertFalse(segment.damaged());
             assertTrue(segment.expiredBytes() <= segment.deadBytes(), segment::toString);
         }

@@ -1,5 +1,6 @@
 package io.stave.engine.model;
 
+import io.stave.Compression;
 import io.stave.Durability;
 import io.stave.MergePolicy;
 import io.stave.Options;
@@ -72,6 +73,16 @@ class StoreModelProperties {
     @Property(shrinking = ShrinkingMode.OFF)
     void realStoreMatchesTheModel(@ForAll("onRealDisk") ActionChain<StoreModel> chain) throws IOException {
         chain.withInvariant("holds what it must", StoreModel::verify).run().end();
+    }
+
+    @Property(shrinking = ShrinkingMode.BOUNDED)
+    void compressedStoreMatchesTheModel(@ForAll("compressed") ActionChain<StoreModel> chain) throws IOException {
+        chain.withInvariant("holds what it must", StoreModel::verify).run().end();
+    }
+
+    @Provide
+    Arbitrary<ActionChain<StoreModel>> compressed() {
+        return chains(() -> onSimulated(OPTIONS.compression(Compression.ZSTD), false));
     }
 
     @Provide
