@@ -373,6 +373,7 @@
                 <manifest>
                   <mainClass>io.stave.cli.Main</mainClass>
                 </manifest>
+                <manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries>
               </archive>
             </configuration>
           </execution>
@@ -390,6 +391,7 @@
                 <manifest>
                   <mainClass>io.stave.server.Main</mainClass>
                 </manifest>
+                <manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries>
               </archive>
             </configuration>
           </execution>

@@ -1,6 +1,7 @@
 package io.stave.cli.commands;
 
 import io.stave.CheckpointReport;
+import io.stave.Options;
 import io.stave.Stave;
 import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.ProgressReporter;
@@ -43,7 +44,7 @@ public final class CheckpointCommand extends ReportingCommand<CheckpointReport> 
     @Override
     protected CheckpointReport find(ProgressReporter progress) {
         Path target = Objects.requireNonNull(directory, "set by picocli");
-        try (Stave store = openForMaintenance(progress)) {
+        try (Stave store = openForMaintenance(Options.defaults(), progress)) {
             progress.begin("taking a checkpoint in " + target);
             return copy ? store.checkpointCopy(target) : store.checkpoint(target);
         } catch (IllegalArgumentException e) {

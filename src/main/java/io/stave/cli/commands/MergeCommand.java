@@ -5,6 +5,7 @@ import io.stave.MergeReport;
 import io.stave.ReadOnlyStave;
 import io.stave.SegmentStats;
 import io.stave.Stave;
+import io.stave.cli.common.CompressionOption;
 import io.stave.cli.common.ReportingCommand;
 import io.stave.cli.terminal.Bars;
 import io.stave.cli.terminal.ExitCode;
@@ -17,6 +18,7 @@ import io.stave.cli.terminal.Units;
 import io.stave.engine.format.segment.SegmentNames;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code stave merge}: reclaims the space used by garbage, or reports how much could be reclaimed. */
@@ -29,13 +31,22 @@ import picocli.CommandLine.Option;
                     + " segment (other stores call this compaction). A store that is open for writing merges in the background once 23%% of its sealed segments is garbage; this command removes all garbage. Takes the store's lock, and exits with 4 if another process has the store open for writing. --dry-run takes no lock.",
             ""
         },
-        footer = {"", "Examples:", "  stave merge --dry-run my-store", "  stave merge my-store"})
+        footer = {
+            "",
+            "Examples:",
+            "  stave merge --dry-run my-store",
+            "  stave merge my-store",
+            "  stave merge --compression=zstd my-store"
+        })
 public final class MergeCommand extends ReportingCommand<MergeCommand.Outcome> {
 
     private static final int BAR_WIDTH = 24;
 
     @Option(names = "--dry-run", description = "Show what a merge would free, and change nothing.")
     private boolean dryRun;
+
+    @Mixin
+    private final CompressionOption compression = new CompressionOption();
 
     public MergeCommand(Terminal terminal) {
         super(terminal);
@@ -65,12 +76,15 @@ public final class MergeCommand extends ReportingCommand<MergeCommand.Outcome> {
     @Override
     protected Outcome find(ProgressReporter progress) {
         if (dryRun) {
+            if (compression.selected() != null) {
+                throw usage("--dry-run cannot predict the effect of --compression");
+            }
             try (ReadOnlyStave store = openReadOnly(progress)) {
                 progress.begin("looking for expired entries");
                 return new Outcome(store.planMerge(), null);
             }
         }
-        try (Stave store = openForMaintenance(progress)) {
+        try (Stave store = openForMaintenance(compression.storeOptions(), progress)) {
             progress.begin("merging");
             return new Outcome(null, store.merge());
         }
@@ -118,7 +132,8 @@ public final class MergeCommand extends ReportingCommand<MergeCommand.Outcome> {
         if (done.isEmpty()) {
             printer.line("there was nothing to free");
         } else {
-            printer.line(style.good(style.tick()) + " freed " + style.bold(Units.bytes(done.bytesReclaimed())) + " in "
+            printer.line(style.good(style.tick()) + (done.bytesReclaimed() < 0 ? " grew by " : " freed ")
+                    + style.bold(Units.bytes(Math.abs(done.bytesReclaimed()))) + " in "
                     + Units.duration(done.duration()));
             printer.line(Units.counted(done.inputs().size(), "segment") + " read, "
                     + Units.counted(done.outputs().size(), "segment") + " written; "

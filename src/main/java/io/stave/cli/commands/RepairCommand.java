@@ -1,5 +1,6 @@
 package io.stave.cli.commands;
 
+import io.stave.Options;
 import io.stave.Stave;
 import io.stave.cli.common.ByteEncoding;
 import io.stave.cli.common.BytesOptions;
@@ -98,7 +99,7 @@ public final class RepairCommand extends ReportingCommand<RepairCommand.Findings
             return findings(plan, null);
         }
         // Open the store to prove that it can be opened, and to write its hints.
-        try (Stave store = openForMaintenance(progress)) {
+        try (Stave store = openForMaintenance(Options.defaults(), progress)) {
             return findings(plan, store.stats().keys());
         }
     }

@@ -133,8 +133,8 @@ public abstract class StoreCommand implements Callable<Integer> {
     }
 
     /** Opens the store for writing, with background merges disabled. */
-    protected final Stave openForMaintenance(ProgressReporter progress) {
-        return open(Options.defaults().createIfMissing(false).mergePolicy(MergePolicy.manual()), progress);
+    protected final Stave openForMaintenance(Options options, ProgressReporter progress) {
+        return open(options.createIfMissing(false).mergePolicy(MergePolicy.manual()), progress);
     }
 
     /** Opens the store for writing, waiting briefly if another command holds the lock. */
@@ -168,7 +168,12 @@ public abstract class StoreCommand implements Callable<Integer> {
 
     /** Opens the store to put or delete entries. */
     protected final Stave openForWriting(boolean create, ProgressReporter progress) {
-        Stave store = open(Options.defaults().createIfMissing(create), progress);
+        return openForWriting(Options.defaults().createIfMissing(create), progress);
+    }
+
+    /** Like {@link #openForWriting(boolean, ProgressReporter)}, with other options. */
+    protected final Stave openForWriting(Options options, ProgressReporter progress) {
+        Stave store = open(options, progress);
         try {
             rejectServerStore(store);
             return store;

@@ -1,7 +1,10 @@
 package io.stave.cli.data;
 
+import io.stave.MergeReport;
+import io.stave.Options;
 import io.stave.Stave;
 import io.stave.cli.common.CommandException;
+import io.stave.cli.common.CompressionOption;
 import io.stave.cli.common.StoreCommand;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.ProgressReporter;
@@ -18,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -84,6 +88,9 @@ public final class ImportCommand extends StoreCommand {
             description = "Encoding of input without a byte-order mark, for example windows-1252.")
     private Charset encoding = StandardCharsets.UTF_8;
 
+    @Mixin
+    private final CompressionOption compression = new CompressionOption();
+
     public ImportCommand(Terminal terminal) {
         super(terminal);
     }
@@ -140,11 +147,16 @@ public final class ImportCommand extends StoreCommand {
 
     private EntryWriter write(TextInput text, ProgressReporter progress, EntrySource reading) throws IOException {
         long bytes = file == null ? 0 : Files.size(file);
-        try (Stave store = dryRun ? null : openForWriting(create, progress);
+        Options options = compression.storeOptions().createIfMissing(create);
+        try (Stave store = dryRun ? null : openForWriting(options, progress);
                 EntryWriter writer = new EntryWriter(store)) {
             progress.begin("importing");
             reading.read(writer, () -> progress.at(text.bytesRead(), bytes));
             writer.apply();
+            if (store != null && compression.selected() != null) {
+                progress.begin("merging"); // background merges stop when the store is closed
+                MergeReport unused = store.merge();
+            }
             return writer;
         } finally {
             progress.close();

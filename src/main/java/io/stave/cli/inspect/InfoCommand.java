@@ -119,6 +119,15 @@ public final class InfoCommand extends ReportingCommand<StoreFindings> {
                         + ", hints " + Units.bytes(found.files().hints())
                         + (anyBlobs ? ", blobs " + Units.bytes(found.files().blobs()) : "") + ", other files "
                         + Units.bytes(found.files().others()));
+        StoreFindings.Compression compression = found.compression();
+        if (compression != null) {
+            printer.line(
+                    "zstd",
+                    String.format(Locale.ROOT, "ratio %.2f: ", compression.ratio())
+                            + Units.bytes(compression.uncompressedBytes()) + " compressed to "
+                            + Units.bytes(compression.bytes()) + ", in " + compression.segments() + " of "
+                            + Units.counted(found.segments().size(), "segment"));
+        }
         String name = "blobs";
         for (String line : BlobFindings.lines(found.blobs(), style)) {
             printer.line(name, line);

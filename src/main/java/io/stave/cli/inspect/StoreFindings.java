@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param lastVersion the highest version
  * @param files disk usage by file type
  * @param space live and dead bytes in segments, as a merge would count them
+ * @param compression the effect of compression; null if no segment is compressed
  * @param keydir keydir statistics
  * @param segments the segments
  * @param entries the results of reading every record; null if that was not requested
@@ -38,6 +39,7 @@ public record StoreFindings(
         long lastVersion,
         DiskUsage files,
         Space space,
+        @OmitIfNull @Nullable Compression compression,
         Stats.Keydir keydir,
         List<Segment> segments,
         @Nullable Entries entries,
@@ -55,6 +57,15 @@ public record StoreFindings(
 
     /** A breakdown of the bytes in all segments. */
     public record Space(long bytes, long live, long dead, long expired, long tombstones, double amplification) {}
+
+    /**
+     * Totals over the compressed segments.
+     *
+     * @param bytes their length, including dictionaries
+     * @param uncompressedBytes their length without compression
+     * @param ratio {@code bytes} divided by {@code uncompressedBytes}
+     */
+    public record Compression(int segments, long bytes, long uncompressedBytes, double ratio) {}
 
     /**
      * Statistics of one segment.

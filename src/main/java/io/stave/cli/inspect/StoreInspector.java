@@ -118,6 +118,7 @@ public final class StoreInspector {
                 stats.lastVersion(),
                 files(),
                 space(segments),
+                compression(view.manifest().segments()),
                 stats.keydir(),
                 segments,
                 entries == null ? null : entries.found(),
@@ -293,6 +294,22 @@ public final class StoreInspector {
                 sum(segments, StoreFindings.Segment::expired),
                 sum(segments, StoreFindings.Segment::tombstones),
                 live == 0 ? 0 : (double) bytes / live);
+    }
+
+    private static StoreFindings.@Nullable Compression compression(List<ListedSegment> segments) {
+        int count = 0;
+        long bytes = 0;
+        long uncompressed = 0;
+        for (ListedSegment segment : segments) {
+            if (segment.compression().isCompressed()) {
+                count++;
+                bytes += segment.length();
+                uncompressed += segment.compression().uncompressedLength(segment.length());
+            }
+        }
+        return count == 0
+                ? null
+                : new StoreFindings.Compression(count, bytes, uncompressed, (double) bytes / uncompressed);
     }
 
     private static long sum(List<StoreFindings.Segment> segments, ToLongFunction<StoreFindings.Segment> part) {
