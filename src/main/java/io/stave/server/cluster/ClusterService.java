@@ -4,6 +4,7 @@ import com.alipay.sofa.jraft.NodeManager;
 import com.alipay.sofa.jraft.entity.PeerId;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.stave.CheckpointReport;
+import io.stave.Compression;
 import io.stave.Stats;
 import io.stave.StoreHealth;
 import io.stave.metrics.StaveMetrics;
@@ -127,19 +128,28 @@ public final class ClusterService implements KeyValueService {
      * @throws ServiceException if this node was removed from the cluster, or cannot listen
      */
     public static ClusterService open(Path data, Map<Namespace, Long> quotas) throws IOException {
-        return open(data, quotas, "");
+        return open(data, quotas, "", null);
     }
 
     /**
      * Starts a node in a region.
      *
      * @param region empty if not set
+     * @param compression how merges store values once every node supports it; null to keep the data as it is
      */
-    public static ClusterService open(Path data, Map<Namespace, Long> quotas, String region) throws IOException {
-        return open(data, NodeHost.of(data), quotas, region);
+    public static ClusterService open(
+            Path data, Map<Namespace, Long> quotas, String region, @Nullable Compression compression)
+            throws IOException {
+        return open(data, NodeHost.of(data), quotas, region, compression);
     }
 
     static ClusterService open(Path data, NodeHost machine, Map<Namespace, Long> quotas, String region)
+            throws IOException {
+        return open(data, machine, quotas, region, null);
+    }
+
+    private static ClusterService open(
+            Path data, NodeHost machine, Map<Namespace, Long> quotas, String region, @Nullable Compression compression)
             throws IOException {
         Path root = NodeDirectory.of(data);
         NodeFile file = NodeFile.read(root);
@@ -164,7 +174,8 @@ public final class ClusterService implements KeyValueService {
                 authority.issue(node.self().getIp(), node.epoch()),
                 machine,
                 quotas,
-                region);
+                region,
+                compression);
     }
 
     private ClusterService(
@@ -175,7 +186,8 @@ public final class ClusterService implements KeyValueService {
             NodeIdentity identity,
             NodeHost machine,
             Map<Namespace, Long> quotas,
-            String region)
+            String region,
+            @Nullable Compression compression)
             throws IOException {
         this.root = root;
         this.hasOldData = Rejoin.hasOldData(root);
@@ -184,7 +196,7 @@ public final class ClusterService implements KeyValueService {
         this.listener = new PeerServer(network, self.getEndpoint());
         this.control = new ControlPlane(network);
         this.membership = new LocalMembership(root, file, region, control, this::member, workers);
-        this.node = NodeContext.of(root, workers, machine, quotas, region);
+        this.node = NodeContext.of(root, workers, machine, quotas, region, compression);
         this.node.epoch().set(file.epoch());
         listener.serveRaft();
         NodeManager.getInstance().addAddress(self.getEndpoint());

@@ -2,6 +2,7 @@ package io.stave.server.commands;
 
 import io.stave.Durability;
 import io.stave.cli.common.CommandException;
+import io.stave.cli.common.CompressionOption;
 import io.stave.cli.terminal.ExitCode;
 import io.stave.cli.terminal.Terminal;
 import io.stave.server.backup.BackupException;
@@ -27,6 +28,7 @@ import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
@@ -112,6 +114,9 @@ public final class ServeCommand implements Callable<Integer> {
             description =
                     "What an acknowledged write survives: a power cut (sync), or only a process crash (os), which is faster. Default: sync.")
     private Durability durability = Durability.SYNC;
+
+    @Mixin
+    private final CompressionOption compression = new CompressionOption();
 
     @Option(names = "--tls-cert", paramLabel = "FILE", description = "Certificate chain for TLS, PEM.")
     private @Nullable Path certificate;
@@ -341,6 +346,7 @@ public final class ServeCommand implements Callable<Integer> {
                 httpPort,
                 redisPort,
                 durability,
+                compression.selected(),
                 certificate,
                 privateKey,
                 allowed,

@@ -5,7 +5,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.util.internal.ThreadExecutorMap;
+import io.stave.Compression;
 import io.stave.Durability;
+import io.stave.Options;
 import io.stave.StoreHealth;
 import io.stave.server.admission.AdmissionTransport;
 import io.stave.server.admission.ConnectionLimiter;
@@ -146,7 +148,13 @@ public final class Server implements AutoCloseable {
         }
         if (settings.join() == null && !NodeDirectory.isNode(data)) {
             requireNoLostNode(data);
-            return StandaloneService.open(store, settings.durability(), settings.bytes(), Server::eventLoop);
+            Options options = Options.defaults().durability(settings.durability());
+            Compression compression = settings.compression();
+            return StandaloneService.open(
+                    store,
+                    compression == null ? options : options.compression(compression),
+                    settings.bytes(),
+                    Server::eventLoop);
         }
         if (settings.durability() != Durability.SYNC) {
             throw new StartException("a cluster node always syncs before it acknowledges: omit --durability", null);
@@ -161,7 +169,7 @@ public final class Server implements AutoCloseable {
             if (!NodeDirectory.isNode(data)) {
                 ClusterBootstrap.join(data, Objects.requireNonNull(settings.join()), settings.clusterAddress());
             }
-            return ClusterService.open(data, settings.bytes(), settings.region());
+            return ClusterService.open(data, settings.bytes(), settings.region(), settings.compression());
         } catch (IllegalArgumentException | IOException e) {
             throw new StartException(e.getMessage(), e);
         }

@@ -1,5 +1,6 @@
 package io.stave.server.run;
 
+import io.stave.Compression;
 import io.stave.Durability;
 import io.stave.server.service.Namespace;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param httpPort the HTTP port; 0 for any free port
  * @param redisPort the Redis port; 0 for any free port
  * @param durability what an acknowledged write survives
+ * @param compression how merges store values; null to keep the data as it is
  * @param certificate the PEM certificate chain; null for no TLS
  * @param privateKey the PEM private key
  * @param allowed the networks that may connect, such as {@code 10.0.0.0/8}; empty for all
@@ -36,6 +38,7 @@ public record Settings(
         int httpPort,
         int redisPort,
         Durability durability,
+        @Nullable Compression compression,
         @Nullable Path certificate,
         @Nullable Path privateKey,
         List<String> allowed,

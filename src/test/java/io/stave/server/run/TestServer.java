@@ -84,6 +84,7 @@ public final class TestServer {
                 0,
                 0,
                 durability,
+                null,
                 certificate,
                 privateKey,
                 allowed,

@@ -30,11 +30,14 @@ public final class FeatureVersions {
     /** Log entries that count a repeatedly updated value once, and transactions that contain scripts. */
     public static final int REDIS_TRANSACTIONS = 8;
 
+    /** Compressed segments, which reach other nodes in Raft snapshots. */
+    public static final int COMPRESSION = 9;
+
     /**
      * The highest version this release supports. To add a feature, add a constant above and check {@link #has} before
      * using it.
      */
-    public static final int LATEST = REDIS_TRANSACTIONS;
+    public static final int LATEST = COMPRESSION;
 
     /**
      * The highest version the first release supports. Its leaders record what the other nodes report in

@@ -1,5 +1,7 @@
 package io.stave.server.cluster.group;
 
+import io.stave.Compression;
+import io.stave.Options;
 import io.stave.server.cluster.control.QuorumRecovery;
 import io.stave.server.cluster.machine.NodeHost;
 import io.stave.server.cluster.node.HandOffStore;
@@ -12,6 +14,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state shared by all Raft groups on a node.
@@ -22,6 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * @param handOffs decides what log entries must record for hand-offs
  * @param quotas the maximum bytes of keys and values, for each namespace that has a limit
  * @param region the node's region; empty if not set
+ * @param compression how merges store the replicas' values; null to keep them as they are
  * @param epoch the current recovery epoch, see {@link QuorumRecovery}
  * @param forms the feature version that all nodes support
  * @param procedures runs scripts
@@ -37,6 +41,7 @@ public record NodeContext(
         HandOffTracker handOffs,
         Map<Namespace, Long> quotas,
         String region,
+        @Nullable Compression compression,
         AtomicLong epoch,
         FeatureVersions forms,
         ProcedureRunner procedures,
@@ -49,6 +54,16 @@ public record NodeContext(
 
     public static NodeContext of(
             Path root, Executor workers, NodeHost machine, Map<Namespace, Long> quotas, String region) {
+        return of(root, workers, machine, quotas, region, null);
+    }
+
+    public static NodeContext of(
+            Path root,
+            Executor workers,
+            NodeHost machine,
+            Map<Namespace, Long> quotas,
+            String region,
+            @Nullable Compression compression) {
         return new NodeContext(
                 workers,
                 new ScanExecutor(workers),
@@ -59,9 +74,17 @@ public record NodeContext(
                 new HandOffTracker(machine::nanos, new HandOffStore(handOffs(root))),
                 quotas,
                 region,
+                compression,
                 new AtomicLong(),
                 new FeatureVersions(),
                 new ProcedureRunner(),
                 new KeyEventSource());
+    }
+
+    /** Adds this node's compression setting to a replica's options. It applies once every node can read the result. */
+    public Options withCompression(Options options) {
+        return compression == null
+                ? options
+                : options.compression(compression, () -> forms.has(FeatureVersions.COMPRESSION));
     }
 }

@@ -9,6 +9,7 @@ import com.alipay.sofa.jraft.core.State;
 import com.alipay.sofa.jraft.entity.PeerId;
 import com.alipay.sofa.jraft.option.BootstrapOptions;
 import io.stave.DiskRoom;
+import io.stave.Stave;
 import io.stave.StoreHealth;
 import io.stave.StoreListener;
 import io.stave.server.cluster.wire.PeerNetwork;
@@ -137,10 +138,10 @@ public final class RaftMember implements AutoCloseable {
         NodeImpl node = null;
         try {
             replica = new Replica(
-                    ReplicaStateMachine.data(root),
+                    options -> Stave.open(
+                            ReplicaStateMachine.data(root), context.node().withCompression(options.listener(listener))),
                     log,
                     context.node().workers(),
-                    listener,
                     context.node().quotas());
             context.clock().applied(replica.time());
             NodeImpl starting = (NodeImpl) RaftServiceFactory.createRaftNode(context.name(), context.self());

@@ -123,7 +123,7 @@ public final class StandaloneService implements KeyValueService {
      * @throws ServiceException if the store was written through the library, or by a newer server
      */
     public static StandaloneService open(Path directory, Durability durability, Map<Namespace, Long> quotas) {
-        return open(directory, durability, quotas, () -> null);
+        return open(directory, Options.defaults().durability(durability), quotas, () -> null);
     }
 
     /**
@@ -132,12 +132,8 @@ public final class StandaloneService implements KeyValueService {
      * @param eventLoop supplies the calling thread's event loop, or null
      */
     public static StandaloneService open(
-            Path directory,
-            Durability durability,
-            Map<Namespace, Long> quotas,
-            Supplier<@Nullable Executor> eventLoop) {
-        Options options = Options.defaults().durability(durability);
-        boolean waits = durability == Durability.SYNC || !quotas.isEmpty(); // for an fsync or a quota recount
+            Path directory, Options options, Map<Namespace, Long> quotas, Supplier<@Nullable Executor> eventLoop) {
+        boolean waits = options.durability().isSync() || !quotas.isEmpty(); // for an fsync or a quota recount
         return new StandaloneService(
                 () -> openStore(directory, options),
                 directory.resolveSibling("checkpoint"),

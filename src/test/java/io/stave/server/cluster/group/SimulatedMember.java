@@ -35,6 +35,7 @@ public final class SimulatedMember {
                         new HandOffStore(NodeContext.handOffs(root), MAX_HAND_OFF_BYTES, machine::open)),
                 Map.of(),
                 "",
+                null,
                 new AtomicLong(),
                 new FeatureVersions(),
                 new ProcedureRunner(),

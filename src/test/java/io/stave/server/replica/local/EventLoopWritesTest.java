@@ -53,7 +53,8 @@ class EventLoopWritesTest {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
     private StandaloneService open(Durability durability, Executor loop) {
-        return StandaloneService.open(directory.resolve("store"), durability, Map.of(), () -> loop);
+        return StandaloneService.open(
+                directory.resolve("store"), Options.defaults().durability(durability), Map.of(), () -> loop);
     }
 
     private static CompletableFuture<Outcome> add(StandaloneService store) {
