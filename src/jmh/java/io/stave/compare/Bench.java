@@ -27,6 +27,7 @@ public final class Bench {
             ./bench all                       everything, then docs/PERFORMANCE.md: many hours
             ./bench run [options]             selected workloads, written to a JSON file
             ./bench restart [options]         open and close with up to 100 million keys: 12 minutes, 12 GB of disk
+            ./bench compression DIRECTORY     disk use and gets with zstd; reads "apt-cache dumpavail" from standard input
             ./bench server [TURNS]            the server against Redis, which must be installed: ten minutes
             ./bench cluster [TURNS]           a three-node cluster against etcd, which must be installed: ten minutes
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
@@ -49,6 +50,7 @@ public final class Bench {
                 case "quick" -> end(run(Arguments.quick(rest)));
                 case "all" -> all(rest);
                 case "restart" -> RestartBench.run(Arguments.restart(rest));
+                case "compression" -> CompressionBench.main(new String[] {rest.get(0)});
                 case "server" -> ServerBench.run(rest);
                 case "cluster" -> ClusterBench.run(rest);
                 case "changes" -> ChangesBench.run(rest);

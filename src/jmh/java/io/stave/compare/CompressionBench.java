@@ -31,7 +31,7 @@ import org.rocksdb.RocksDB;
  * Compares the disk use and random gets of Stave and RocksDB with zstd, on Debian's package index as JSON.
  *
  * <pre>
- *   apt-cache dumpavail | java -cp ... io.stave.compare.CompressionBench EMPTY_DIRECTORY
+ *   apt-cache dumpavail | ./bench compression EMPTY_DIRECTORY
  * </pre>
  *
  * <p>All files are in the page cache, and one thread reads. RocksDB runs twice: with its default block cache of 32 MiB,
