@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 /** Converts values from the encoding of a merge's input to that of its output. Not thread-safe. */
 final class Recoder implements AutoCloseable {
 
+    /** Longer values stay uncompressed, because merges and reads would need their whole length in heap. */
+    private static final int MAX_VALUE_LENGTH = 1 << 20;
+
     private final @Nullable Dictionary dictionary;
     private final @Nullable ValueCompressor compressor;
 
@@ -40,7 +43,7 @@ final class Recoder implements AutoCloseable {
     Value recode(RecordCursor record) {
         boolean unchanged = record.compressed()
                 ? dictionary != null && record.dictionary() == dictionary
-                : compressor == null || record.kind() != RecordFormat.PUT;
+                : compressor == null || record.kind() != RecordFormat.PUT || record.valueLength() > MAX_VALUE_LENGTH;
         if (unchanged) {
             return null;
         }

@@ -122,7 +122,7 @@ class CompressedReadsTest extends CompressedStores {
     @Test
     void versionAndExpiryAreKeptAndTheLongestValueFits() {
         Instant expiry = Instant.ofEpochSecond(1L << 33);
-        byte[] value = new byte[Stave.MAX_VALUE_LENGTH];
+        byte[] value = new byte[1 << 20];
         try (Stave store = Stave.open(directory, ZSTD)) {
             long version =
                     store.put(bytes("key"), value, WriteOptions.defaults().expiry(expiry));
@@ -130,6 +130,18 @@ class CompressedReadsTest extends CompressedStores {
             assertTrue(store.stats().space().liveBytes() < 10_000);
             assertEquals(new Entry(bytes("key"), value, version, expiry), store.getEntry(bytes("key")));
             assertTrue(store.compareAndSet(bytes("key"), version, new byte[1]) > version);
+        }
+    }
+
+    @Test
+    void valueAboveOneMebibyteStaysUncompressed() {
+        byte[] value = new byte[(1 << 20) + 1];
+        try (Stave store = Stave.open(directory, ZSTD)) {
+            store.put(bytes("key"), value);
+            store.merge();
+            assertTrue(store.stats().space().liveBytes() > value.length);
+            assertArrayEquals(value, store.get(bytes("key")));
+            assertTrue(store.planMerge().isEmpty());
         }
     }
 
