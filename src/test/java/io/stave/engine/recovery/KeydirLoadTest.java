@@ -116,6 +116,24 @@ class KeydirLoadTest {
         }
     }
 
+    /** The open scans the oldest segment, whose records are then in the keydir before newer ones. */
+    @Test
+    void pendingHintWinsOverAnOlderRecordInTheKeydir() throws IOException {
+        createStore();
+        assertTrue(disk.delete(HintFile.name(1)));
+        try (Stave store = openDeferred()) {
+            assertContents(store);
+        }
+    }
+
+    @Test
+    void mergePlanCountsTheGarbageOfPendingHints() throws IOException {
+        createStore();
+        try (Stave store = openDeferred()) {
+            assertTrue(store.planMerge().reclaimableBytes() > 0);
+        }
+    }
+
     @Test
     void readerRefreshesWhileItsKeydirLoads() throws IOException {
         createStore();
@@ -160,9 +178,12 @@ class KeydirLoadTest {
             loader.awaitArrivals(1);
             Background<MergeReport> merge = Background.run(store::merge).awaitWaiting();
             Background<Stats> stats = Background.run(store::stats).awaitWaiting();
-            write(store, 10);
-            assertFalse(merge.done() || stats.done());
-            directory.open(loader);
+            try {
+                write(store, 10);
+                assertFalse(merge.done() || stats.done());
+            } finally {
+                directory.open(loader);
+            }
             assertFalse(merge.join().inputs().isEmpty());
             assertEquals(expected.size(), stats.join().keys());
             assertContents(store);
