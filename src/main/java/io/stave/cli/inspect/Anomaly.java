@@ -10,7 +10,9 @@ import io.stave.cli.terminal.Units;
 import io.stave.engine.format.hint.BadHintException;
 import io.stave.engine.format.manifest.ListedSegment;
 import io.stave.engine.format.segment.ScanResult;
+import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentNames;
+import io.stave.engine.repair.DictionaryCopies;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -37,6 +39,8 @@ public record Anomaly(
         HARMLESS,
         /** A hint is corrupt. No data is lost, since it can be rebuilt. */
         ADVICE_LOST,
+        /** One of two copies of a dictionary is corrupt. No data is lost, since a repair restores it. */
+        COPY_LOST,
         /** Data is corrupt and cannot be recovered from this store. */
         DATA_LOST
     }
@@ -54,6 +58,8 @@ public record Anomaly(
 
     /** What is expected of a file whose header is intact but has an unknown format version. */
     static final String SUPPORTED_VERSION = "a format version that this release reads";
+
+    private static final String COPY_AGAIN = "copy the file again, or inspect the original in the store";
 
     /** What to do with a file that was given to the wrong command, by its magic. */
     private static final Map<String, String> ADVICE_BY_MAGIC = Map.of(
@@ -101,7 +107,7 @@ public record Anomaly(
         String recovery = ADVICE_BY_MAGIC.containsKey(actual) ? "none needed" : "unknown: the file is not in a store";
         String advice = expected.equals(SUPPORTED_VERSION)
                 ? "inspect it with the release that wrote it, or a newer one"
-                : ADVICE_BY_MAGIC.getOrDefault(actual, "copy the file again, or inspect the original in the store");
+                : ADVICE_BY_MAGIC.getOrDefault(actual, COPY_AGAIN);
         return new Anomaly(Severity.DATA_LOST, file, offset, expected, actual, recovery, advice);
     }
 
@@ -169,6 +175,31 @@ public record Anomaly(
         return lost(damage, recovery, advice);
     }
 
+    /** Damage to one or both copies of the dictionary of a compressed segment. */
+    static Anomaly dictionary(String file, DictionaryCopies copies, boolean inStore, boolean hintGood) {
+        long offset = copies.firstIntact() ? copies.recordsTo() : SegmentHeader.LENGTH;
+        String expected = "two intact copies of the compression dictionary";
+        String recovery = copies.isLost()
+                ? "every compressed value of this segment is lost; its uncompressed values and other segments are not affected"
+                : "this loses no value: reads use the intact copy";
+        String advice = copies.isLost()
+                ? "restore the file from a backup, or run 'stave repair STORE', which drops those values; with --dry-run it only lists their keys; also check the disk"
+                : "run 'stave repair STORE', which restores the damaged copy; also check the disk";
+        if (inStore) {
+            recovery += hintGood
+                    ? ". Merges skip the segment until it is repaired"
+                    : ". The hint is unusable too, so opening the store fails until it is repaired";
+        }
+        return new Anomaly(
+                copies.isLost() ? Severity.DATA_LOST : Severity.COPY_LOST,
+                file,
+                offset,
+                expected,
+                copies.damage(),
+                recovery,
+                inStore ? advice : COPY_AGAIN);
+    }
+
     private static Anomaly lost(CorruptionException damage, String recovery, String advice) {
         return new Anomaly(
                 Severity.DATA_LOST,
@@ -222,6 +253,11 @@ public record Anomaly(
     /** Whether the file is another kind of store file than the command expects. */
     boolean isOtherFileType() {
         return ADVICE_BY_MAGIC.containsKey(actual);
+    }
+
+    /** Whether a scan of the store may fail to reach all records. */
+    boolean stopsScans() {
+        return severity == Severity.DATA_LOST || severity == Severity.COPY_LOST;
     }
 
     /** Returns whether this anomaly results in the corruption exit code. */

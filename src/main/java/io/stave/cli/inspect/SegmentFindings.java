@@ -1,5 +1,6 @@
 package io.stave.cli.inspect;
 
+import io.stave.cli.common.Json.OmitIfNull;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param synced for an active segment, the offset covered by a sync marker
  * @param digest the digest of the valid records
  * @param records statistics of the records read
+ * @param compression its dictionary and compression ratio; null if it is uncompressed or the header is damaged
  * @param share its live and dead bytes; null if the store could not be opened
  * @param anomalies the problems found
  */
@@ -24,6 +26,7 @@ public record SegmentFindings(
         long synced,
         String digest,
         RecordStats records,
+        @OmitIfNull @Nullable Compression compression,
         HintFindings.@Nullable SegmentUsage share,
         List<Anomaly> anomalies)
         implements HasAnomalies {
@@ -31,4 +34,16 @@ public record SegmentFindings(
     /** The fields of the segment header. */
     public record Header(
             String storeId, long segmentId, long baseVersion, long predecessorId, long predecessorLength) {}
+
+    /**
+     * The compression of a segment.
+     *
+     * @param dictionaryBytes the length of the dictionary, which is stored twice; null if both copies are damaged
+     * @param uncompressedBytes the segment's length without compression; null if it is damaged
+     * @param ratio its length divided by {@code uncompressedBytes}; likewise
+     */
+    public record Compression(
+            @Nullable Integer dictionaryBytes,
+            @Nullable Long uncompressedBytes,
+            @Nullable Double ratio) {}
 }

@@ -9,8 +9,10 @@ import io.stave.engine.format.segment.ScanResult;
 import io.stave.engine.format.segment.SegmentHeader;
 import io.stave.engine.format.segment.SegmentLink;
 import io.stave.engine.format.segment.SegmentScanner;
+import io.stave.engine.format.segment.SegmentWalk;
 import io.stave.engine.format.segment.SyncMarkerSearch;
 import io.stave.engine.io.ReadableFile;
+import io.stave.engine.repair.DictionaryCopies;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,6 +31,8 @@ final class SegmentInspector {
     private final List<Anomaly> anomalies = new ArrayList<>();
     private final RecordStats.Counter records = new RecordStats.Counter();
     private SegmentFindings.@Nullable Header header;
+    private @Nullable DictionaryCopies copies;
+    private long savedBytes;
     private long verifiedTo;
     private long synced;
     private String digest = "";
@@ -83,8 +87,17 @@ final class SegmentInspector {
                 synced,
                 digest,
                 records.ofSegment(),
+                copies == null ? null : compression(copies),
                 share,
                 List.copyOf(anomalies));
+    }
+
+    private SegmentFindings.Compression compression(DictionaryCopies dictionary) {
+        if (!anomalies.isEmpty()) {
+            return new SegmentFindings.Compression(dictionary.isLost() ? null : dictionary.length(), null, null);
+        }
+        long uncompressed = SegmentHeader.LENGTH + dictionary.recordsTo() - dictionary.recordsFrom() + savedBytes;
+        return new SegmentFindings.Compression(dictionary.length(), uncompressed, (double) verifiedTo / uncompressed);
     }
 
     private void read(ReadableFile file) throws IOException {
@@ -96,12 +109,35 @@ final class SegmentInspector {
                 read.baseSequence(),
                 read.predecessorId(),
                 SegmentLink.predecessorLength(file, read));
-        if (segment == null) {
+        if (read.compressed()) {
+            long end = segment == null ? file.length() : segment.length();
+            copies = DictionaryCopies.verify(file, read.storeId(), read.segmentId(), end);
+        }
+        if (copies != null && copies.isDamaged()) {
+            readDespite(copies, file, read);
+        } else if (segment == null) {
             readStandalone(file, read);
         } else if (segment.isSealed()) {
             readSealed(segment, file, read);
         } else {
             readActive(segment, file, read);
+        }
+    }
+
+    /** Reports a damaged dictionary. If one copy is intact, also verifies the records, which a scan might not reach. */
+    private void readDespite(DictionaryCopies damaged, ReadableFile file, SegmentHeader read) throws IOException {
+        anomalies.add(Anomaly.dictionary(file.name(), damaged, segment != null, hintGood));
+        verifiedTo = SegmentHeader.LENGTH;
+        if (segment != null) {
+            requireLength(segment, file);
+        }
+        if (!damaged.isLost()) {
+            SegmentWalk walk = new SegmentWalk();
+            walk.open(file, read.storeId(), read.segmentId(), damaged.recordsFrom(), damaged.recordsTo());
+            for (RecordCursor record = walk.next(); record != null; record = walk.next()) {
+                count(record);
+            }
+            verifiedTo = damaged.recordsTo();
         }
     }
 
@@ -117,11 +153,15 @@ final class SegmentInspector {
         }
     }
 
-    private void readSealed(ListedSegment segment, ReadableFile file, SegmentHeader read) throws IOException {
+    private static void requireLength(ListedSegment segment, ReadableFile file) throws IOException {
         if (file.length() < segment.length()) {
             throw new CorruptionException(
                     file.name(), file.length(), segment.length() + " bytes", file.length() + " bytes");
         }
+    }
+
+    private void readSealed(ListedSegment segment, ReadableFile file, SegmentHeader read) throws IOException {
+        requireLength(segment, file);
         ScanResult result = scan(file, read, segment.length(), false);
         synced = segment.length();
         if (result.end() != segment.length()) {
@@ -173,6 +213,7 @@ final class SegmentInspector {
 
     private void count(RecordCursor record) throws IOException {
         records.add(record);
+        savedBytes += record.valueLength() - record.storedValueLength();
         visitor.record(record);
     }
 }

@@ -6,6 +6,7 @@ import io.stave.cli.terminal.Style;
 import io.stave.cli.terminal.Terminal;
 import io.stave.cli.terminal.Units;
 import java.io.IOException;
+import java.util.Locale;
 import picocli.CommandLine.Command;
 
 /** {@code stave segment show}: describes a segment and says whether it is valid. */
@@ -14,7 +15,7 @@ import picocli.CommandLine.Command;
         header = "Show what a segment contains, and whether it is valid.",
         description = {
             "",
-            "Shows the header, the number and kinds of records, the lengths of keys and values, and how"
+            "Shows the header, the compression, the number and kinds of records, the lengths of keys and values, and how"
                     + " much of the segment is live. Reads the whole segment. Exits with 3 if it is damaged."
                     + " A file outside a store can be shown, too.",
             ""
@@ -59,9 +60,29 @@ public final class SegmentShowCommand extends SingleSegmentCommand<SegmentFindin
                                                     + Units.count(header.predecessorLength())));
         }
         printer.line("digest", found.digest());
+        SegmentFindings.Compression compression = found.compression();
+        if (compression != null) {
+            printer.line("zstd", describe(compression, found.verifiedTo()));
+        }
         found.records().show("records", found.anomalies().stream().noneMatch(Anomaly::isCorruption), printer);
         found.records().showUsage(found.share(), found.segment(), printer);
         found.showAnomalies(printer);
+    }
+
+    private static String describe(SegmentFindings.Compression compression, long length) {
+        Long uncompressed = compression.uncompressedBytes();
+        Integer dictionary = compression.dictionaryBytes();
+        String ratio = uncompressed == null
+                ? "compressed, ratio unknown"
+                : String.format(Locale.ROOT, "ratio %.2f: ", compression.ratio()) + Units.bytes(uncompressed)
+                        + " compressed to " + Units.bytes(length);
+        if (dictionary == null) {
+            return ratio + "; the dictionary is lost";
+        }
+        return ratio
+                + (dictionary == 0
+                        ? "; no dictionary"
+                        : "; dictionary of " + Units.bytes(dictionary) + ", stored twice");
     }
 
     private static String verdict(SegmentFindings found, Style style) {

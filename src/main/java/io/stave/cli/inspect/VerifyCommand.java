@@ -60,7 +60,7 @@ public final class VerifyCommand extends ReportingCommand<VerifyResult> {
         progress.begin("comparing the keydir with all records");
         VerifyResult.KeydirResult keydir = KeydirCheck.compare(view, store);
 
-        boolean damaged = anomalies.stream().anyMatch(found -> found.severity() == Anomaly.Severity.DATA_LOST);
+        boolean damaged = anomalies.stream().anyMatch(Anomaly::stopsScans);
         if (!damaged && (keydir.wrong() > 0 || keydir.keys() != keydir.expected())) {
             anomalies.add(Anomaly.keydir(keydir));
         }

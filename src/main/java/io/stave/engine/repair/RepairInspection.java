@@ -124,20 +124,32 @@ final class RepairInspection {
     private Damage salvage(ListedSegment segment, long end, String reason) throws IOException {
         String name = SegmentNames.segment(segment.id());
         Salvage salvage = new Salvage(directory, manifest, segment, end);
+        DictionaryCopies copies;
         try {
             salvage.walk(record -> {});
+            copies = salvage.dictionaryCopies();
         } catch (NoSuchFileException e) {
             return gone(segment, end, name, reason);
         }
+        String description = reason;
+        List<Damage.Range> lost = salvage.lost();
+        if (copies != null && copies.isDamaged()) {
+            description = copies.damage()
+                    + (copies.isLost() ? ", so every compressed value is lost" : ", so the repair restores it")
+                    + "; first error " + reason;
+            lost = between(copies, lost);
+        }
         return new Damage(
-                segment,
-                name,
-                reason,
-                end,
-                salvage.kept(),
-                salvage.lost(),
-                salvage.tail(),
-                lostRecords(segment, salvage.lost()));
+                segment, name, description, end, salvage.kept(), lost, salvage.tail(), lostRecords(segment, lost));
+    }
+
+    /** Excludes a copy of the dictionary from the lost ranges, since the repair restores it. */
+    private static List<Damage.Range> between(DictionaryCopies copies, List<Damage.Range> lost) {
+        return lost.stream()
+                .map(range -> new Damage.Range(
+                        Math.max(range.from(), copies.recordsFrom()), Math.min(range.to(), copies.recordsTo())))
+                .filter(range -> range.from() < range.to())
+                .toList();
     }
 
     private Damage gone(ListedSegment segment, long known, String name, String reason) {

@@ -129,6 +129,17 @@ final class Salvage {
         }
     }
 
+    /** Verifies the copies of the dictionary. Returns null if the segment is uncompressed. */
+    @Nullable
+    DictionaryCopies dictionaryCopies() throws IOException {
+        if (!segment.compression().isCompressed()) {
+            return null;
+        }
+        try (ReadableFile file = directory.open(SegmentNames.segment(segment.id()))) {
+            return DictionaryCopies.verify(file, segment.storeId(), segment.id(), end);
+        }
+    }
+
     /** Bounds the sequence field: no sequence exceeds the ceiling, and a sync marker stores an offset there. */
     private long maxSequenceField(long length) {
         return Math.max(manifest.sequenceCeiling(), length);
