@@ -16,11 +16,17 @@ public final class CompressionUnavailableException extends StaveException {
      * @param cause the error from loading the library
      */
     public CompressionUnavailableException(String reason, Throwable cause) {
-        super(
-                reason + ", but zstd-jni cannot be loaded: " + cause
-                        + ". Add the dependency com.github.luben:zstd-jni (module com.github.luben.zstd_jni). If it is"
-                        + " present, set the system property ZstdTempFolder to a writable directory that allows"
-                        + " execution.",
-                cause);
+        super(reason + ", but " + explain(cause), cause);
+    }
+
+    private static String explain(Throwable cause) {
+        if (cause.getCause() instanceof ClassNotFoundException) {
+            return "zstd-jni is missing. Add the dependency com.github.luben:zstd-jni (module com.github.luben.zstd_jni).";
+        }
+        String directory = System.getProperty("ZstdTempFolder", System.getProperty("java.io.tmpdir"));
+        return "zstd-jni cannot load its native library: "
+                + String.valueOf(cause.getMessage()).replace("\n", "; ")
+                + ". The library is unpacked into " + directory + ", which must be writable and allow execution."
+                + " To use another directory, start the JVM with -DZstdTempFolder=DIRECTORY.";
     }
 }

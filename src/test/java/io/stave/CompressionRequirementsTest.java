@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.github.luben.zstd.Zstd;
 import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -17,7 +18,7 @@ import org.agrona.CloseHelper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the library in a class loader that lacks zstd-jni. */
+/** Tests the library in a class loader that lacks zstd-jni, or its native library. */
 class CompressionRequirementsTest {
 
     @TempDir
@@ -45,15 +46,24 @@ class CompressionRequirementsTest {
         }
     }
 
-    @SuppressWarnings("unchecked")
     private static String openWithoutZstd(Path path, String how) throws Exception {
+        return open(path, how, Stave.class, Opener.class, CloseHelper.class);
+    }
+
+    /** Loads the libraries that contain these classes, but hides zstd-jni's native code. */
+    @SuppressWarnings("unchecked")
+    private static String open(Path path, String how, Class<?>... libraries) throws Exception {
         List<URL> urls = new ArrayList<>();
-        for (String entry :
-                ClassPaths.of(Stave.class, Opener.class, CloseHelper.class).split(File.pathSeparator)) {
+        for (String entry : ClassPaths.of(libraries).split(File.pathSeparator)) {
             urls.add(Path.of(entry).toUri().toURL());
         }
         try (URLClassLoader loader =
-                new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+                new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()) {
+                    @Override
+                    public URL findResource(String name) {
+                        return name.contains("libzstd-jni") ? null : super.findResource(name);
+                    }
+                }) {
             Object opener =
                     loader.loadClass(Opener.class.getName()).getConstructor().newInstance();
             return ((BiFunction<Path, String, String>) opener).apply(path, how);
@@ -72,6 +82,13 @@ class CompressionRequirementsTest {
         String message = openWithoutZstd(directory.resolve("store"), "ZSTD");
         assertTrue(message.contains("com.github.luben:zstd-jni"), message);
         assertFalse(Files.exists(directory.resolve("store")));
+    }
+
+    @Test
+    void unloadableNativeLibraryIsNotReportedAsAMissingDependency() throws Exception {
+        String message = open(directory, "ZSTD", Stave.class, Opener.class, CloseHelper.class, Zstd.class);
+        assertTrue(message.contains("cannot load its native library") && message.contains("ZstdTempFolder"), message);
+        assertFalse(message.contains("Add the dependency"), message);
     }
 
     @Test

@@ -92,6 +92,7 @@ public final class Dictionary {
     public void decompress(byte[] source, int offset, int length, byte[] target) throws DataFormatException {
         ZstdDecompressor known = decompressor;
         if (known == null) {
+            requireLibrary("A value is compressed"); // tools read segments without opening the store
             known = new ZstdDecompressor(content); // a race only creates garbage
             decompressor = known;
         }
