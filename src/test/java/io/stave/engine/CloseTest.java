@@ -109,7 +109,7 @@ class CloseTest {
     }
 
     @Test
-    void outOfMemoryWhileDeletingStatsLeaksNothing() throws IOException {
+    void closeLeaksNothingOnOutOfMemoryWhileDeletingStatsFile() throws IOException {
         store.put(KEY, VALUE);
         directory.rule((act, name, position, length) -> {
             if (act == FileOp.DELETE && name.startsWith("STATS")) {
@@ -145,7 +145,7 @@ class CloseTest {
     }
 
     @Test
-    void everyMappingAndTableIsFreed() throws IOException {
+    void closeFreesEveryMemoryMapping() throws IOException {
         Options small = Options.defaults()
                 .mergePolicy(MergePolicy.manual())
                 .segmentLength(4096)
@@ -166,7 +166,7 @@ class CloseTest {
 
     /** A small keydir lives on the heap, so this needs many keys. Some tables are repeatedly grown and retired. */
     @Test
-    void tablesOfALargeKeydirAreFreed() throws IOException {
+    void closeFreesTheHashTablesOfALargeKeydir() throws IOException {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).durability(Durability.OS));
         for (int i = 0; i < 80_000; i++) {
             store.put(("key " + i).getBytes(UTF_8), VALUE);
@@ -177,7 +177,7 @@ class CloseTest {
     }
 
     @Test
-    void unsyncedWritesAreSynced() throws IOException {
+    void closeFsyncsUnsyncedWrites() throws IOException {
         store.put(KEY, VALUE, WriteOptions.defaults().durability(Durability.OS));
         store.put(VALUE, KEY, WriteOptions.defaults().durability(Durability.interval(Duration.ofHours(1))));
         assertEquals(1, directory.count(FileOp.FORCE, GateDirectory::segment), "only the header was forced");
@@ -187,7 +187,7 @@ class CloseTest {
 
     /** Sealing stops at the first segment that cannot be sealed, and syncs none after it. */
     @Test
-    void segmentThatCannotBeSealedIsStillSynced() throws Exception {
+    void closeFsyncsTheActiveSegmentEvenIfSealingFails() throws Exception {
         reopen(Options.defaults()
                 .mergePolicy(MergePolicy.manual())
                 .segmentLength(4096)
@@ -208,7 +208,7 @@ class CloseTest {
 
     /** Otherwise another process could recover files that this one is still writing. */
     @Test
-    void lockIsHeldUntilTheLastFileChange() {
+    void closeHoldsTheStoreLockUntilItsLastFileOperation() {
         store.put(KEY, VALUE, WriteOptions.defaults().durability(Durability.OS));
         List<String> unguarded = new CopyOnWriteArrayList<>();
         AtomicInteger asked = new AtomicInteger();
@@ -232,7 +232,7 @@ class CloseTest {
 
     /** The failure is reported, but the store still closes and can be reopened. */
     @Test
-    void lockAndMemoryAreReleasedAfterAnyFailure() throws IOException {
+    void closeReleasesLockAndMemoryAfterAnyFailure() throws IOException {
         for (FileOp act : List.of(FileOp.FORCE, FileOp.CLOSE, FileOp.FORCE_NAMES, FileOp.CREATE, FileOp.RENAME)) {
             store.put(KEY, VALUE, WriteOptions.defaults().durability(Durability.OS));
             GateDirectory.Rule rule = directory.fail(act, name -> true, new IOException("Input/output error"));
@@ -249,7 +249,7 @@ class CloseTest {
     }
 
     @Test
-    void inFlightWritesFinishAndLaterOnesAreRejected() throws Exception {
+    void closeCompletesInFlightWritesAndRejectsNewOnes() throws Exception {
         store.put(KEY, VALUE);
         GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         Background<Long> leader = Background.run(() -> store.put(KEY, "1".getBytes(UTF_8)));
@@ -280,7 +280,7 @@ class CloseTest {
     }
 
     @Test
-    void writersBlockedOnFullQueueAreRejected() throws Exception {
+    void closeRejectsWritersBlockedOnAFullQueue() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
         GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         CompletableFuture<Long> large = store.putAsync(KEY, new byte[WriteRequest.LARGE + 1]);
@@ -371,7 +371,7 @@ class CloseTest {
 
     /** Close releases a writer that is blocked on the completion of futures, and rejects its write. */
     @Test
-    void asyncWritersBlockedOnFullQueueAreRejected() throws Exception {
+    void closeRejectsAsyncWritersBlockedOnAFullQueue() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
         GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         CompletableFuture<Long> first = store.putAsync(KEY, new byte[60 * 1024]);

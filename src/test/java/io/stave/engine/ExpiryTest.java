@@ -123,7 +123,7 @@ class ExpiryTest {
     }
 
     @Test
-    void entryReportsItsExpiry() {
+    void getEntryReturnsTheExpiryTime() {
         store.put(KEY, VALUE, SECOND);
         store.put(OTHER, VALUE);
         assertEquals(Instant.ofEpochMilli(START + 1000), store.getEntry(KEY).expiry());
@@ -175,7 +175,7 @@ class ExpiryTest {
     }
 
     @Test
-    void extremeInstantsAndDurationsAreAccepted() {
+    void extremeExpiryTimesAndTtlsAreAccepted() {
         store.put(KEY, VALUE, SECOND.timeToLive(Duration.ofSeconds(Long.MAX_VALUE)));
         store.put(OTHER, VALUE, SECOND.expiry(Instant.MAX));
         assertTrue(shows(store, KEY));
@@ -204,7 +204,7 @@ class ExpiryTest {
     // ---- conditions
 
     @Test
-    void conditionsTreatExpiredValueAsAbsent() {
+    void conditionalWritesTreatExpiredValueAsAbsent() {
         long version = store.put(KEY, VALUE, SECOND);
         clock.advance(999);
         assertEquals(0, store.putIfAbsent(KEY, OTHER));
@@ -221,7 +221,7 @@ class ExpiryTest {
     }
 
     @Test
-    void conditionsMatchUnexpiredValue() {
+    void conditionalWritesSeeAValueThatHasNotExpired() {
         long first = store.putIfAbsent(KEY, VALUE, SECOND);
         clock.advance(999);
         long second = store.compareAndSet(KEY, first, OTHER, SECOND);
@@ -331,7 +331,7 @@ class ExpiryTest {
 
     /** Two values that expire together are both present or both absent, however fast the clock runs. */
     @Test
-    void batchUsesOneTimeForConditionsAndOneForExpiry() {
+    void batchReadsTheClockOnceForConditionsAndOnceForTtls() {
         store.close();
         store = Engine.open(new SimulatedDirectory(), options.clock(hasty()), true);
         for (int i = 0; i < 20; i++) {
@@ -476,7 +476,7 @@ class ExpiryTest {
 
     /** The location of an expired record must not affect the thread's next read, in any store. */
     @Test
-    void expiryCheckKeepsNoStateBetweenReads() {
+    void expiredReadInOneStoreDoesNotAffectReadsInAnother() {
         TestClock otherClock = new TestClock(START);
         try (Stave other = Engine.open(new SimulatedDirectory(), options.clock(otherClock), true)) {
             store.put(KEY, VALUE, SECOND);

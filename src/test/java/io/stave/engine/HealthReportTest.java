@@ -120,7 +120,7 @@ class HealthReportTest {
      * writes away.
      */
     @Test
-    void transientWriteFailureMakesStoreUnreadyUntilSuccess() {
+    void storeIsUnreadyAfterFailedWriteUntilAWriteSucceeds() {
         try (Stave store = open()) {
             disk.failFrom(1, Fault.EIO.on(Fault.Call.CREATE));
             assertThrows(StoreIOException.class, () -> store.put(Keys.value(1, 8), Keys.value(1, 100)));

@@ -47,7 +47,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
 
     /** Bug 2, bitcask f472b88: a tombstone was skipped as obsolete because a newer put had followed it. */
     @Test
-    void bug02SupersededTombstoneStillShadows() {
+    void bug02OverwrittenTombstoneStillHidesOlderPut() {
         store.put(key("k"), new byte[50]); // segment 1
         fill("f1");
         store.delete(key("k")); // segment 3
@@ -68,7 +68,7 @@ class HistoricMergeBugsTest extends HistoricBugs {
      * Bug 3, bitcask#148: a merge wrote to a higher file id than a racing put, and file ids were trusted for ordering.
      */
     @Test
-    void bug03OlderRecordCopiedToLaterSegmentDoesNotWin() {
+    void bug03OlderRecordCopiedToLaterSegmentDoesNotHideNewerOne() {
         store.close();
         directory = new SimulatedDirectory();
         GateDirectory gated = new GateDirectory(directory);

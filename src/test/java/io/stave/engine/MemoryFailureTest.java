@@ -160,7 +160,7 @@ class MemoryFailureTest {
 
     /** Deletes free memory, so they must not stop a store that has run out of it. */
     @Test
-    void deletesNeedNoMemory() {
+    void deletesSucceedWhenMemoryAllocationFails() {
         SimulatedDirectory directory = directory();
         try (Stave store = Engine.open(directory, OPTIONS, true)) {
             directory.failFrom(1, NO_MEMORY);
@@ -174,7 +174,7 @@ class MemoryFailureTest {
     }
 
     @Test
-    void hintIsSkippedWhenOutOfMemory() {
+    void mergeSkipsTheHintFileWhenOutOfMemory() {
         SimulatedDirectory directory = directory();
         try (Stave store = Engine.open(directory, OPTIONS, true)) {
             putKeys(store, 0, KEYS);
@@ -191,7 +191,7 @@ class MemoryFailureTest {
     }
 
     @Test
-    void recoverySealsWithoutHintWhenOutOfMemory() {
+    void recoverySkipsTheHintFileWhenOutOfMemory() {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = Engine.open(directory, OPTIONS, true);
         // As many as the first segment of a store can hold.

@@ -136,7 +136,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void backgroundMergesAreReported() {
+    void listenerIsNotifiedOfBackgroundMerges() {
         Options options = OPTIONS.mergePolicy(MergePolicy.automatic()).listener(new Recorder());
         try (Stave store = Engine.open(disk, options, false)) {
             Background.await(() -> {
@@ -148,7 +148,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void corruptionFoundByMergeIsReported() throws IOException {
+    void listenerIsNotifiedOfCorruptionFoundByMerge() throws IOException {
         String file;
         try (Stave store = open(new Recorder())) {
             put(store, 0, 20);
@@ -213,7 +213,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void lowDiskAndItsRecoveryAreReported() {
+    void listenerIsNotifiedWhenDiskSpaceRunsLowAndRecovers() {
         disk.capacity(120_000);
         try (Stave store = open(new Recorder())) {
             assertThrows(StoreFullException.class, () -> put(store, 0, 10_000));
@@ -228,7 +228,7 @@ class StoreListenerTest {
     }
 
     @Test
-    void stopIsReportedOnceWithTheFirstFailure() {
+    void listenerIsNotifiedOnceWhenAFatalErrorStopsTheStore() {
         try (Stave store = open(new Recorder())) {
             put(store, 0, 1);
             disk.failFrom(1, Fault.EIO.on(Fault.Call.FORCE));

@@ -67,7 +67,7 @@ class UpdateTest {
 
     /** Deletes and plain puts run concurrently, and the increments must observe them. */
     @Test
-    void concurrentIncrementsAddUp() throws Exception {
+    void concurrentIncrementsLoseNoUpdate() throws Exception {
         int threads = 4;
         int keys = 3;
         AtomicLongArray model = new AtomicLongArray(keys);
@@ -139,7 +139,7 @@ class UpdateTest {
 
     /** While an update retries after a conflict, a new one waits for it instead of conflicting again. */
     @Test
-    void retryingUpdateHasPriorityOverNewOnes() throws Exception {
+    void newUpdateWaitsForOneThatIsRetryingAfterAConflict() throws Exception {
         AtomicInteger calls = new AtomicInteger();
         CountDownLatch again = new CountDownLatch(1);
         CountDownLatch go = new CountDownLatch(1);
@@ -208,7 +208,7 @@ class UpdateTest {
     }
 
     @Test
-    void synchronousWritesCanKeepTheExpiry() throws IOException {
+    void synchronousWritesWithKeepExpiryPreserveTheTtl() throws IOException {
         store.put(KEY, VALUE, MINUTE);
         Instant expiry = store.getEntry(KEY).expiry();
         clock.advance(1000);
@@ -270,7 +270,7 @@ class UpdateTest {
     }
 
     @Test
-    void streamedValueKeepsTheExpiryCurrentAtCommit() throws IOException {
+    void streamedWriteWithKeepExpiryUsesTheTtlAtCommitTime() throws IOException {
         try (BlobWriter writer = store.openWriter(KEY, KEEP)) {
             writer.stream().write(LARGE);
             store.put(KEY, VALUE, MINUTE);

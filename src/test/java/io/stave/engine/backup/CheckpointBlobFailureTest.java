@@ -68,7 +68,7 @@ class CheckpointBlobFailureTest {
     }
 
     @Test
-    void failureBeforeManifestKeepsPreviousBlobs() throws IOException {
+    void checkpointFailingBeforeItsManifestKeepsPreviousBlobs() throws IOException {
         try (Stave store = open(disk)) {
             store.put(CheckpointStores.key(0), Keys.value(1, 3000));
             checkpoint(store, target);
@@ -83,7 +83,7 @@ class CheckpointBlobFailureTest {
     }
 
     @Test
-    void blobWithCorruptTableInTargetIsTransferredAgain() throws IOException {
+    void checkpointRecopiesBlobWithCorruptTrailerInTheTarget() throws IOException {
         try (Stave store = open(disk)) {
             store.put(CheckpointStores.key(0), Keys.value(1, 3000));
             checkpoint(store, target);
@@ -101,7 +101,7 @@ class CheckpointBlobFailureTest {
     }
 
     @Test
-    void blobThatFailedVerificationIsNotReused() throws IOException {
+    void checkpointDoesNotReuseBlobThatFailedVerification() throws IOException {
         try (Stave store = open(disk)) {
             store.put(CheckpointStores.key(1), Keys.value(2, 100));
             checkpoint(store, target);

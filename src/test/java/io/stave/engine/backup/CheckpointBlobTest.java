@@ -63,7 +63,7 @@ class CheckpointBlobTest {
     }
 
     @Test
-    void existingBlobsAreNotTransferredAgain() throws IOException {
+    void incrementalCheckpointSkipsBlobsAlreadyInTheTarget() throws IOException {
         put(0, 1);
         put(1, 2);
         CheckpointReport first = checkpoint(target);
@@ -126,7 +126,7 @@ class CheckpointBlobTest {
 
     /** A merge while a segment is active leaves the older record in a segment with a higher id. */
     @Test
-    void restoreUsesNewestReferenceInAnySegment() throws IOException {
+    void restorePicksTheNewestBlobRegardlessOfSegmentOrder() throws IOException {
         put(0, 1);
         for (int key = 10; key < 20; key++) {
             store.put(CheckpointStores.key(key), Keys.value(key, 700));
@@ -170,7 +170,7 @@ class CheckpointBlobTest {
 
     /** A partial copy has a temporary name, so it is never mistaken for a complete one. */
     @Test
-    void copyInterruptedByCrashIsRedone() throws IOException {
+    void checkpointRedoesBlobCopyInterruptedByCrash() throws IOException {
         put(0, 1);
         target.refuseLinks();
         for (int point = 0; ; point++) {

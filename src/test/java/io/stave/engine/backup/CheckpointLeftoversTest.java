@@ -38,7 +38,7 @@ class CheckpointLeftoversTest extends CheckpointStores {
 
     /** The new segments have higher ids than any that the earlier checkpoint knows. */
     @Test
-    void leftoversOfNewCheckpointDoNotBreakThePrevious() throws IOException {
+    void previousCheckpointStaysReadableAfterCrashedCheckpoint() throws IOException {
         write(0, 8);
         checkpoint(target);
         Map<String, String> then = content(target);
@@ -51,7 +51,7 @@ class CheckpointLeftoversTest extends CheckpointStores {
 
     /** The store was itself restored, and has merged away the segments it was restored from. */
     @Test
-    void leftoversOfOldCheckpointDoNotBlockTheNext() throws IOException {
+    void checkpointIsReadableAfterCrashBeforeOldFilesAreDeleted() throws IOException {
         write(0, 10);
         checkpoint(target);
         SimulatedDirectory restored = new SimulatedDirectory();
@@ -67,7 +67,7 @@ class CheckpointLeftoversTest extends CheckpointStores {
     }
 
     @Test
-    void storeFailureDuringSealIsReported() {
+    void checkpointThrowsIfSealingTheActiveSegmentFails() {
         SimulatedDirectory disk = new SimulatedDirectory();
         GateDirectory gate = new GateDirectory(disk);
         Stave other = open(gate);

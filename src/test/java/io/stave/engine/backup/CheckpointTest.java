@@ -114,7 +114,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void straySegmentsOfTheOriginStoreAreCleanedUp() throws IOException {
+    void openingACheckpointDeletesStraySegmentsOfItsSource() throws IOException {
         write(0, 20);
         checkpoint(target);
         SimulatedDirectory before = copyOf(target);
@@ -162,7 +162,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void missingOrTruncatedFilesAreTransferredAgain() throws IOException {
+    void checkpointRecopiesFilesMissingOrTruncatedInTheTarget() throws IOException {
         write(0, 30);
         checkpoint(target);
         SimulatedDirectory spoilt = copyOf(target);
@@ -215,7 +215,7 @@ class CheckpointTest extends CheckpointStores {
     // ---- rejected targets
 
     @Test
-    void targetHoldingAnotherStoreIsRejected() {
+    void checkpointRejectsTargetThatHoldsAnotherStore() {
         write(0, 5);
         SimulatedDirectory other = another();
         Map<String, String> before = content(other);
@@ -224,7 +224,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void modifiedTargetIsRejected() {
+    void checkpointRejectsTargetThatWasModified() {
         write(0, 5);
         checkpoint(target);
         SimulatedDirectory own = copyOf(target);
@@ -239,7 +239,7 @@ class CheckpointTest extends CheckpointStores {
 
     /** Otherwise keys deleted in the target would reappear, and versions would be reused. */
     @Test
-    void modifiedTargetIsRejectedEvenIfChangesAreGone() {
+    void checkpointRejectsModifiedTargetEvenIfWritesWereDeleted() {
         store.put(key(1), key(1));
         checkpoint(target);
         SimulatedDirectory own = copyOf(target);
@@ -253,7 +253,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void restoredStoreIsRejectedAsTarget() throws IOException {
+    void checkpointRejectsARestoredStoreAsTarget() throws IOException {
         write(0, 10);
         checkpoint(target);
         SimulatedDirectory restored = new SimulatedDirectory();
@@ -262,7 +262,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void checkpointOfOriginIsRejectedAfterRestore() throws IOException {
+    void restoredStoreCannotOverwriteTheCheckpointItCameFrom() throws IOException {
         write(0, 10);
         checkpoint(target);
         SimulatedDirectory restored = new SimulatedDirectory();
@@ -276,7 +276,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void targetFromDivergedHistoryIsRejected() {
+    void checkpointRejectsTargetWithDivergedHistory() {
         write(0, 10);
         store.close();
         SimulatedDirectory closed = copyOf(disk);
@@ -293,7 +293,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void openTargetIsRejected() {
+    void checkpointRejectsTargetThatIsOpen() {
         write(0, 5);
         checkpoint(target);
         SimulatedDirectory own = copyOf(target);
@@ -304,7 +304,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void targetStoreWithoutManifestIsNotOverwritten() throws IOException {
+    void checkpointDoesNotOverwriteStoreThatLacksItsManifest() throws IOException {
         write(0, 5);
         SimulatedDirectory lost = another();
         assertTrue(lost.delete(ManifestFile.NAME));
@@ -316,7 +316,7 @@ class CheckpointTest extends CheckpointStores {
     // ---- failures
 
     @Test
-    void sourceCorruptionFailsAndKeepsPreviousCheckpoint() throws IOException {
+    void corruptSourceFailsCheckpointAndKeepsThePreviousOne() throws IOException {
         write(0, 5);
         checkpoint(target);
         Map<String, String> before = content(target);
@@ -366,7 +366,7 @@ class CheckpointTest extends CheckpointStores {
      */
     @Tag("proof")
     @Test
-    void failureOfAnyTargetOperationIsSurvived() {
+    void storeSurvivesAnyIoErrorInTheCheckpointTarget() {
         write(0, 10);
         checkpoint(target);
         Map<String, String> before = content(target);
@@ -407,7 +407,7 @@ class CheckpointTest extends CheckpointStores {
     }
 
     @Test
-    void closeDuringCheckpointIsReported() throws IOException {
+    void checkpointFailsIfTheStoreIsClosedMeanwhile() throws IOException {
         write(0, 30);
         GateDirectory gate = new GateDirectory(target);
         Thread[] closer = new Thread[1];

@@ -21,7 +21,7 @@ class FileCopierTest {
 
     /** Close waits for a running checkpoint, so that must not finish reading a segment first. */
     @Test
-    void cancellationEndsVerificationWithinOneWindow() throws IOException {
+    void cancelStopsFileVerificationWithinOneReadBuffer() throws IOException {
         SimulatedDirectory source = new SimulatedDirectory();
         LogFile log = new LogFile(1, 1);
         String value = "v".repeat(1000);

@@ -199,7 +199,7 @@ class RestoreTest {
     }
 
     @Test
-    void missingCheckpointIsReported() throws IOException {
+    void restoreFailsIfTheCheckpointIsMissing() throws IOException {
         Files.createDirectories(checkpoint);
         StoreIOException none = assertThrows(StoreIOException.class, () -> Stave.restore(checkpoint, restored));
         assertTrue(String.valueOf(none.getMessage()).contains(checkpoint + " holds no checkpoint"));

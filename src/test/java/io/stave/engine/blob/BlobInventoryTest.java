@@ -29,7 +29,7 @@ class BlobInventoryTest extends BlobStore {
 
     /** With and without hints. */
     @Test
-    void blobsAreFoundByEveryRecoveryPath() throws IOException {
+    void blobsAreRecoveredWithAndWithoutHintFiles() throws IOException {
         store.put(KEY, bytes(1, 3000));
         store.put(OTHER, bytes(2, 3000));
         store.put(OTHER, bytes(3, 2000));
@@ -68,7 +68,7 @@ class BlobInventoryTest extends BlobStore {
     }
 
     @Test
-    void staleManifestDeletesNoBlob() throws IOException {
+    void openRejectsStaleManifestWithoutDeletingBlobs() throws IOException {
         store.put(KEY, bytes(1, 10));
         closeStore();
         byte[] older = directory.content(ManifestFile.NAME);
@@ -84,7 +84,7 @@ class BlobInventoryTest extends BlobStore {
     }
 
     @Test
-    void blobsWithoutManifestAreNotTreatedAsNewStore() throws IOException {
+    void openRejectsDirectoryWithBlobsButNoManifest() throws IOException {
         store.put(KEY, bytes(1, 3000));
         closeStore();
         for (String name : directory.list()) {
@@ -96,7 +96,7 @@ class BlobInventoryTest extends BlobStore {
     }
 
     @Test
-    void journalWithoutBlobIsDeleted() throws IOException {
+    void uploadJournalWithoutBlobFileIsDeleted() throws IOException {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, ByteBuffer.wrap(bytes(1, CHUNK)));
         }
@@ -108,7 +108,7 @@ class BlobInventoryTest extends BlobStore {
     }
 
     @Test
-    void corruptJournalIsDeletedWithItsBlob() throws IOException {
+    void corruptUploadJournalIsDeletedWithItsBlobFile() throws IOException {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, ByteBuffer.wrap(bytes(1, CHUNK)));
         }
@@ -123,7 +123,7 @@ class BlobInventoryTest extends BlobStore {
 
     /** Even if the upload's blob is gone: only a newer release knows what else the journal means. */
     @Test
-    void journalOfNewerFormatIsRejected() throws IOException {
+    void uploadJournalOfNewerFormatIsRejected() throws IOException {
         BlobUpload upload = store.beginUpload(KEY);
         closeStore();
         directory.delete(blobs().get(0));

@@ -34,7 +34,7 @@ class BlobMisuseTest extends BlobStore {
     private Path real;
 
     @Test
-    void rangeFarPastTheEndIsEmpty() throws IOException {
+    void blobRangeFarPastTheEndIsEmpty() throws IOException {
         try (Stave disk = Stave.open(real, options)) {
             disk.put(KEY, bytes(1, 3000));
             try (BlobReader reader = disk.openReader(KEY)) {

@@ -42,7 +42,7 @@ class BlobReaderTest extends BlobStore {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 10, 1000, 1001, 1024, 1025, 3000})
-    void readsAnyRange(int length) throws IOException {
+    void blobReaderReadsAnyByteRange(int length) throws IOException {
         byte[] value = bytes(1, length);
         long version = store.put(KEY, value);
         try (BlobReader reader = reader()) {
@@ -74,7 +74,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void readsAsInputStream() throws IOException {
+    void blobCanBeReadAsInputStream() throws IOException {
         byte[] value = bytes(1, 3000);
         store.put(KEY, value);
         try (InputStream stream = reader().stream()) {
@@ -89,7 +89,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void readerRejectsWrites() {
+    void blobReaderRejectsWrites() {
         store.put(KEY, bytes(1, 3000));
         try (BlobReader reader = reader()) {
             assertThrows(NonWritableChannelException.class, () -> reader.write(ByteBuffer.allocate(1)));
@@ -102,7 +102,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void readerKeepsItsValueAfterOverwrite() throws IOException {
+    void openBlobReaderStillReadsOldValueAfterOverwrite() throws IOException {
         store.put(KEY, bytes(1, 3000));
         try (BlobReader reader = reader()) {
             store.put(KEY, bytes(2, 3000));
@@ -199,7 +199,7 @@ class BlobReaderTest extends BlobStore {
     }
 
     @Test
-    void everyCorruptByteIsDetected() throws IOException {
+    void blobReaderDetectsCorruptionOfAnyByte() throws IOException {
         byte[] value = bytes(1, 1030);
         store.put(KEY, value);
         store.put(OTHER, bytes(2, 10));

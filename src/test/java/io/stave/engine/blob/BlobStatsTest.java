@@ -17,7 +17,7 @@ class BlobStatsTest extends BlobStore {
     }
 
     @Test
-    void everyBlobIsCountedOnce() throws IOException {
+    void statsCountEveryBlobOnce() throws IOException {
         expect(0, 0, 0);
         store.put(KEY, bytes(1, THRESHOLD));
         expect(0, 0, 0);

@@ -34,7 +34,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void chunksMayArriveInAnyOrderAcrossCrashes() throws IOException {
+    void uploadChunksMayArriveInAnyOrderAcrossCrashes() throws IOException {
         long id;
         try (BlobUpload upload = store.beginUpload(KEY)) {
             id = upload.id();
@@ -69,7 +69,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void chunkMayBeResent() {
+    void uploadChunkMayBeSentTwice() {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, ByteBuffer.wrap(bytes(1, CHUNK)));
             upload.write(1, ByteBuffer.wrap(bytes(2, CHUNK)));
@@ -89,7 +89,7 @@ class BlobUploadTest extends BlobStore {
 
     /** The two chunks differ by the CRC polynomial. */
     @Test
-    void chunkWithCollidingChecksumStillReplacesTheOld() {
+    void resentChunkReplacesTheOldOneEvenIfChecksumsCollide() {
         byte[] first = bytes(1, CHUNK);
         byte[] second = first.clone();
         for (int bit = 0; bit <= 32; bit++) {
@@ -111,7 +111,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void onlyTheLastChunkMayBeShort() {
+    void onlyTheLastUploadChunkMayBeShort() {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, ByteBuffer.wrap(bytes(1, 40)));
             upload.write(1, ByteBuffer.wrap(bytes(2, CHUNK)));
@@ -123,7 +123,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void failedConditionKeepsTheUploadOpen() throws IOException {
+    void uploadStaysOpenIfItsCommitConditionFails() throws IOException {
         store.put(KEY, bytes(1, 10));
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, chunk(0));
@@ -149,7 +149,7 @@ class BlobUploadTest extends BlobStore {
     }
 
     @Test
-    void openUploadCannotBeResumed() {
+    void resumingAnUploadThatIsStillOpenThrows() {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             assertThrows(IllegalStateException.class, () -> store.resumeUpload(upload.id()));
         }
@@ -192,7 +192,7 @@ class BlobUploadTest extends BlobStore {
 
     /** The torn entry is full-length and all zeros; if parsed, it would remove chunk 0. */
     @Test
-    void tornJournalEntryIsIgnored() throws IOException {
+    void tornUploadJournalEntryIsIgnored() throws IOException {
         BlobUpload upload = store.beginUpload(KEY);
         upload.write(0, chunk(0));
         closeStore();
@@ -225,7 +225,7 @@ class BlobUploadTest extends BlobStore {
 
     /** The chunks were acknowledged, and the commit durably deletes the journal. */
     @Test
-    void commitIsSyncedRegardlessOfDurability() {
+    void uploadCommitIsFsyncedRegardlessOfDurability() {
         try (BlobUpload upload = store.beginUpload(KEY)) {
             upload.write(0, chunk(0));
             upload.commit(WriteOptions.defaults().durability(Durability.OS));

@@ -59,7 +59,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void valueIsInvisibleBeforeCommit() throws IOException {
+    void streamedValueIsInvisibleBeforeCommit() throws IOException {
         store.put(KEY, bytes(1, 10));
         try (BlobWriter writer = store.openWriter(KEY)) {
             writer.write(ByteBuffer.wrap(bytes(2, 5000)));
@@ -71,7 +71,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void finishedWriterRejectsWrites() {
+    void finishedBlobWriterRejectsWrites() {
         BlobWriter writer = store.openWriter(KEY);
         writer.abort();
         writer.abort();
@@ -82,7 +82,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void failingStreamKeepsTheOldValue() throws IOException {
+    void putFromFailingInputStreamKeepsTheOldValue() throws IOException {
         store.put(KEY, bytes(1, 2000));
         InputStream broken = new InputStream() {
             private int left = 5000;
@@ -102,7 +102,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void declaredLengthIsEnforced() {
+    void blobCommitFailsUntilTheDeclaredLengthIsWritten() {
         try (BlobWriter writer = store.openWriter(KEY).expect(2000)) {
             writer.write(ByteBuffer.wrap(bytes(1, 1500)));
             assertThrows(IllegalArgumentException.class, () -> writer.expect(1499));
@@ -114,7 +114,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void failedConditionChangesNothing() throws IOException {
+    void blobWriteWithFailedConditionChangesNothing() throws IOException {
         byte[] value = bytes(1, 3000);
         assertEquals(0, store.compareAndSet(KEY, 5, value));
         assertNull(store.get(KEY));
@@ -196,7 +196,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void powerLossLeavesOldOrNewValue() {
+    void powerLossDuringBlobWriteLeavesOldOrNewValue() {
         store.put(KEY, bytes(1, 3000));
         store.put(KEY, bytes(2, 3000), WriteOptions.defaults().durability(Durability.OS));
         crash(CrashState.syncedOnly());
@@ -245,7 +245,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void commitFailsAfterARejectedWrite() {
+    void blobCommitFailsAfterARejectedWrite() {
         try (BlobWriter writer = store.openWriter(KEY)) {
             writer.write(ByteBuffer.wrap(bytes(1, 5000)));
             directory.takeWhatIsFree();
@@ -258,7 +258,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void storeCloseInvalidatesItsWriters() throws IOException {
+    void closingTheStoreInvalidatesItsBlobWriters() throws IOException {
         BlobWriter writer = store.openWriter(KEY);
         writer.write(ByteBuffer.wrap(bytes(1, 5000)));
         closeStore();
@@ -271,7 +271,7 @@ class BlobWriterTest extends BlobStore {
     }
 
     @Test
-    void asyncPutKeepsItsValueLengthLimit() {
+    void asyncPutRejectsValuesOverTheMaximumLength() {
         byte[] tooLong = new byte[Stave.MAX_VALUE_LENGTH + 1];
         assertThrows(IllegalArgumentException.class, () -> store.putAsync(KEY, tooLong));
         assertTrue(store.putAsync(KEY, bytes(1, 3000)).join() > 0);

@@ -127,7 +127,7 @@ class UploadFailureTest extends BlobStore {
     }
 
     @Test
-    void failedEntryInvalidationIsRetriedBeforeOverwrite() {
+    void chunkOverwriteRetriesFailedInvalidationOfJournalEntry() {
         byte[] first = bytes(1, CHUNK);
         byte[] second = bytes(2, CHUNK);
         Stave begun = gated(true);

@@ -62,7 +62,7 @@ class BlobChangesTest {
     }
 
     @Test
-    void replacedBlobIsNotADeleteAndHoldsBackTheVersion() throws IOException {
+    void changeFeedReportsReplacedBlobAsPutNotAsDelete() throws IOException {
         try (Stave store = Engine.open(disk, options, true);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put("first".getBytes(), new byte[1]);
@@ -80,7 +80,7 @@ class BlobChangesTest {
     }
 
     @Test
-    void deletedBlobIsReportedOnce() {
+    void changeFeedReportsDeletedBlobOnce() {
         try (Stave store = Engine.open(disk, options, true);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(BLOB, new byte[2000]);
@@ -90,7 +90,7 @@ class BlobChangesTest {
     }
 
     @Test
-    void expiredBlobIsReportedAsDeleteOnceFileIsGone() throws IOException {
+    void changeFeedReportsExpiredBlobAsDeleteOnceFileIsGone() throws IOException {
         try (Stave store = Engine.open(disk, options, true);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(BLOB, new byte[2000], WriteOptions.defaults().timeToLive(Duration.ofMinutes(1)));
@@ -103,7 +103,7 @@ class BlobChangesTest {
     }
 
     @Test
-    void readOnlyCursorSkipsBlobReplacedByWriter() {
+    void readOnlyChangeFeedSkipsBlobReplacedByTheWriter() {
         try (Stave store = Engine.open(disk, options, true)) {
             store.put(BLOB, new byte[2000]);
             StoreInternals.periodicSync(store).mark();
@@ -117,7 +117,7 @@ class BlobChangesTest {
     }
 
     @Test
-    void lostBlobIsReportedOnce() throws IOException {
+    void changeFeedThrowsOnceForMissingBlobFileThenContinues() throws IOException {
         try (Stave store = Engine.open(disk, options, true);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(BLOB, new byte[2000]);
@@ -129,7 +129,7 @@ class BlobChangesTest {
     }
 
     @Test
-    void blobLargerThanTheHeapIsReportedWithItsKey(@TempDir Path path) throws Exception {
+    void changeFeedReportsKeyOfBlobLargerThanTheHeap(@TempDir Path path) throws Exception {
         ChildJvm.Outcome child = ChildJvm.run(List.of(
                 ChildJvm.thisJava().resolve("bin/java").toString(),
                 "-Xmx32m",

@@ -62,7 +62,7 @@ class CatchUpTest {
 
     @ParameterizedTest
     @ValueSource(ints = {4 << 10, 64 << 10, 8 << 20})
-    void versionAdvancesOnlyToBatchBoundaries(int segmentLength) {
+    void changeCursorVersionAdvancesOnlyAtBatchBoundaries(int segmentLength) {
         try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(segmentLength), true);
                 Changes.Cursor changes = cursor(store)) {
             fill(store, 100);
@@ -76,7 +76,7 @@ class CatchUpTest {
     }
 
     @Test
-    void versionNeverSplitsBatchLongerThanAWindow() {
+    void changeCursorVersionNeverFallsInsideAVeryLargeBatch() {
         try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, true);
                 Changes.Cursor changes = cursor(store)) {
             Batch batch = new Batch();
@@ -94,7 +94,7 @@ class CatchUpTest {
 
     /** The follower lacks the first value of key0 until the last write, so it has no earlier state of the store. */
     @Test
-    void versionWaitsForSuccessorOfMergedAwayRecord() {
+    void changeCursorVersionWaitsForOverwriteOfMergedAwayRecord() {
         try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS.segmentLength(4096), true);
                 Changes.Cursor changes = cursor(store)) {
             fill(store, 50);
@@ -111,7 +111,7 @@ class CatchUpTest {
     /** A search allocates an object per listed location, so allocated bytes measure how often records are listed. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void costPerChangeDoesNotGrow(boolean merged) {
+    void allocationPerChangeDoesNotGrowWithTheBacklog(boolean merged) {
         long few = allocatedPerChange(100, merged);
         long many = allocatedPerChange(1000, merged);
         assertTrue(many < 1.5 * few, few + " bytes per change, and " + many + " for ten times as many");
@@ -138,7 +138,7 @@ class CatchUpTest {
     }
 
     @Test
-    void corruptRecordIsReportedOnceAndThenSkipped(@TempDir Path path) throws IOException {
+    void changeFeedReportsCorruptRecordOnceThenSkipsIt(@TempDir Path path) throws IOException {
         try (Stave store = Stave.open(path, OPTIONS)) {
             fill(store, 20);
         }
@@ -164,7 +164,7 @@ class CatchUpTest {
     }
 
     @Test
-    void closeWakesAWaitingCall(@TempDir Path path) throws Exception {
+    void closingAChangeCursorWakesItsBlockedReader(@TempDir Path path) throws Exception {
         try (Stave store = Stave.open(path)) {
             Changes.Cursor changes = cursor(store);
             FutureTask<IllegalStateException> call = new FutureTask<>(

@@ -38,12 +38,12 @@ class ChangesConcurrencyTest {
     private static final byte[] END = "end".getBytes();
 
     @Test
-    void followersConvergeWithSyncWrites(@TempDir Path path) {
+    void changeFeedConsumersConvergeWithSyncDurability(@TempDir Path path) {
         run(path, Durability.SYNC);
     }
 
     @Test
-    void followersConvergeWithIntervalDurability(@TempDir Path path) {
+    void changeFeedConsumersConvergeWithIntervalDurability(@TempDir Path path) {
         run(path, Durability.interval(Duration.ofMillis(5)));
     }
 

@@ -64,7 +64,7 @@ class ChangesCrashTest {
     }
 
     @Test
-    void noDeleteIsMissedAfterCrashAtAnyOperation() {
+    void changeFeedMissesNoDeleteAfterCrashAtAnyOperation() {
         int crashes = 0;
         for (int operation = 1; ; operation++) {
             SimulatedDirectory disk = new SimulatedDirectory();

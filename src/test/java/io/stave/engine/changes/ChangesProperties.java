@@ -56,7 +56,7 @@ class ChangesProperties {
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void followersMissNothingOrGetAnError(@ForAll long seed) {
+    void changeFeedDeliversEveryChangeOrThrows(@ForAll long seed) {
         Scenario life = new Scenario(seed, Options.defaults());
         for (int i = 0; i < STEPS; i++) {
             life.step();
@@ -65,7 +65,7 @@ class ChangesProperties {
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void readOnlyFollowersMissNothingOrGetAnError(@ForAll long seed) {
+    void readOnlyChangeFeedDeliversEveryChangeOrThrows(@ForAll long seed) {
         Scenario life = new Scenario(seed, Options.defaults().keepChanges(Duration.ofDays(1)));
         life.otherProcess = true;
         for (int i = 0; i < STEPS; i++) {

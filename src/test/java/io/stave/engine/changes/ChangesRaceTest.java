@@ -40,7 +40,7 @@ class ChangesRaceTest {
     }
 
     @Test
-    void deleteDroppedByRacingMergeIsReportedAsLost() {
+    void changeCursorThrowsIfConcurrentMergeDropsATombstone() {
         try (Stave store = open()) {
             long version = store.put("a".getBytes(), new byte[1]);
             try (Changes.Cursor changes = follow(store, version)) {

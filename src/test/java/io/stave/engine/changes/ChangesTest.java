@@ -105,7 +105,7 @@ class ChangesTest {
     }
 
     @Test
-    void prefixFiltersChangesButVersionStillAdvances() {
+    void prefixCursorSkipsOtherKeysButItsVersionAdvances() {
         try (Stave store = open(directory);
                 Changes.Cursor changes =
                         store.changes(bytes("user/")).keysOnly().after(0)) {
@@ -134,7 +134,7 @@ class ChangesTest {
     }
 
     @Test
-    void versionIsNeverInsideABatch() {
+    void changeCursorVersionNeverFallsInsideABatch() {
         try (Stave store = open(directory);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             long first = store.put(bytes("a"), bytes("1"));
@@ -149,7 +149,7 @@ class ChangesTest {
     }
 
     @Test
-    void unsyncedWritesAreNotDelivered() {
+    void changeFeedDoesNotDeliverUnsyncedWrites() {
         try (Stave store = open(directory);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             store.put(bytes("a"), bytes("1"), WriteOptions.defaults().durability(Durability.OS));
@@ -194,7 +194,7 @@ class ChangesTest {
     }
 
     @Test
-    void storeCloseEndsTheWait(@TempDir Path path) {
+    void closingTheStoreWakesAWaitingChangeCursor(@TempDir Path path) {
         Stave store = Stave.open(path);
         Changes.Cursor changes = store.changes(ALL).after(0);
         CompletableFuture<Throwable> thrown =
@@ -205,7 +205,7 @@ class ChangesTest {
     }
 
     @Test
-    void interruptEndsTheWaitAndKeepsTheFlag(@TempDir Path path) {
+    void interruptWakesAWaitingChangeCursorAndStaysSet(@TempDir Path path) {
         try (Stave store = Stave.open(path);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             Thread.currentThread().interrupt();
@@ -215,7 +215,7 @@ class ChangesTest {
     }
 
     @Test
-    void deletesAreRetainedForADayThenReportedLost() {
+    void changeFeedRetainsDeletesForADayThenThrowsChangesLost() {
         try (Stave store = open(directory)) {
             long version = store.put(bytes("a"), bytes("1"));
             assertEquals(List.of(), behind(store, version));
@@ -237,7 +237,7 @@ class ChangesTest {
 
     /** The dropped deletes only concern keys that this reader never had. */
     @Test
-    void cursorFromZeroGetsAllKeysDespiteDroppedDeletes() {
+    void cursorFromVersionZeroGetsAllKeysAfterTombstonesAreDropped() {
         try (Stave store = open(directory)) {
             store.put(bytes("a"), bytes("1"));
             store.put(bytes("b"), bytes("1"));
@@ -257,7 +257,7 @@ class ChangesTest {
     }
 
     @Test
-    void tombstonesAreNotRetainedWithoutFollowers() throws IOException {
+    void tombstonesAreNotRetainedIfChangeFeedIsUnused() throws IOException {
         try (Stave store = open(directory)) {
             long version = store.put(bytes("a"), bytes("1"));
             store.delete(bytes("a"));
@@ -297,7 +297,7 @@ class ChangesTest {
     }
 
     @Test
-    void reclaimedExpiredValueIsReportedAsDelete() {
+    void changeFeedReportsReclaimedExpiredValueAsDelete() {
         try (Stave store = open(directory)) {
             long version = store.put(bytes("a"), bytes("1"));
             assertEquals(List.of(), behind(store, version));
@@ -314,7 +314,7 @@ class ChangesTest {
     }
 
     @Test
-    void cursorSurvivesACrash() {
+    void changeFeedCanBeResumedAfterACrash() {
         long version;
         try (Stave store = open(directory)) {
             version = store.put(bytes("a"), bytes("1"));
@@ -332,7 +332,7 @@ class ChangesTest {
      * deletes.
      */
     @Test
-    void openByOlderReleaseIsReportedAsLostChanges() throws IOException {
+    void changeFeedThrowsChangesLostAfterOlderReleaseOpenedStore() throws IOException {
         long version;
         try (Stave store = open(directory)) {
             version = store.put(bytes("a"), bytes("1"));
@@ -365,7 +365,7 @@ class ChangesTest {
     }
 
     @Test
-    void readOnlyCursorFailsIfWriterDroppedADelete() {
+    void readOnlyChangeCursorFailsIfWriterDroppedATombstone() {
         try (Stave store = open(directory);
                 ReadOnlyStave reader = ReadOnlyEngine.open(new SimulatedProcess(directory), options, true)) {
             long version = store.put(bytes("a"), bytes("1"));
@@ -383,7 +383,7 @@ class ChangesTest {
     }
 
     @Test
-    void blobIsDeliveredInFull(@TempDir Path path) {
+    void changeFeedDeliversBlobValuesInFull(@TempDir Path path) {
         byte[] large = new byte[100_000];
         try (Stave store = Stave.open(path, Options.defaults().blobThreshold(1024));
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
@@ -396,7 +396,7 @@ class ChangesTest {
     }
 
     @Test
-    void cursorSearchesAgainAfterMergeRemovesItsSegment() {
+    void changeCursorContinuesAfterMergeRemovesItsSegment() {
         try (Stave store = open(directory);
                 Changes.Cursor changes = store.changes(ALL).after(0)) {
             for (int i = 0; i < 40; i++) {
@@ -416,7 +416,7 @@ class ChangesTest {
     }
 
     @Test
-    void repairDiscardsRetainedChanges(@TempDir Path path) throws IOException {
+    void changeFeedThrowsChangesLostAfterRepair(@TempDir Path path) throws IOException {
         Path segment = path.resolve("0000000000000001.seg");
         long version;
         try (Stave store = Stave.open(path, options)) {
@@ -434,7 +434,7 @@ class ChangesTest {
     }
 
     @Test
-    void futureVersionsAreRejected() {
+    void changeFeedRejectsAFutureStartVersion() {
         try (Stave store = open(directory)) {
             long version = store.put(bytes("a"), bytes("1"));
             assertThrows(ChangesLostException.class, () -> store.changes(ALL).after(version + 1));

@@ -96,7 +96,7 @@ class ResumeTokenTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void resumesInMergedDataAfterRestarts(boolean clean) {
+    void resumeTokenStaysValidAcrossMergeAndRestarts(boolean clean) {
         put("gone", "a", "b", "c");
         store.delete("gone".getBytes());
         store.merge();
@@ -109,7 +109,7 @@ class ResumeTokenTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void tokenNewerThanACopyIsRejectedByThatCopy(boolean clean) {
+    void olderCopyOfStoreRejectsNewerResumeToken(boolean clean) {
         put("a");
         String shared = tokenAfter(1);
         SimulatedDirectory older = restart(clean);
@@ -129,7 +129,7 @@ class ResumeTokenTest {
     }
 
     @Test
-    void copyOfRunningStoreRejectsLaterTokensOfSameEpoch() {
+    void copyOfRunningStoreRejectsResumeTokenIssuedLater() {
         put("a");
         String shared = tokenAfter(1);
         SimulatedDirectory older = disk.afterCrash(CrashState.everything());
@@ -142,7 +142,7 @@ class ResumeTokenTest {
     }
 
     @Test
-    void tokenThatDependsOnALostWriteIsRejected() {
+    void resumeTokenIsRejectedIfCrashLostItsWrite() {
         put("a");
         tokenAfter(1);
         long unsynced = store.put("b".getBytes(), ALL, WriteOptions.defaults().durability(Durability.OS));
@@ -152,7 +152,7 @@ class ResumeTokenTest {
     }
 
     @Test
-    void tokenOfAnIdleStoreSurvivesCrashes() {
+    void resumeTokenOfAnIdleStoreSurvivesCrashes() {
         put("a");
         tokenAfter(1);
         restart(false);
@@ -163,7 +163,7 @@ class ResumeTokenTest {
     }
 
     @Test
-    void opensWithoutWritesDoNotExhaustTheHistory() {
+    void resumeTokenSurvivesManyRestartsWithoutWrites() {
         put("a");
         String token = tokenAfter(1);
         for (int i = 0; i <= History.MAX_EPOCHS; i++) {
@@ -174,7 +174,7 @@ class ResumeTokenTest {
 
     /** The delete may be dropped at any time, so the put must not be shown. */
     @Test
-    void newFollowerSkipsKeysDeletedBeforeItsBaseline() {
+    void initialSyncOmitsPutsOfKeysDeletedBeforeItBegan() {
         put("deleted", "a");
         store.delete("deleted".getBytes());
         StoreChanges.Store changes = StoreInternals.changes(store);
@@ -184,14 +184,14 @@ class ResumeTokenTest {
     }
 
     @Test
-    void tokenOfAnotherStoreIsRejected() {
+    void resumeTokenOfAnotherStoreIsRejected() {
         String token = tokenAfter(0);
         open(new SimulatedDirectory());
         assertThrows(ChangesLostException.class, () -> resume(store, token));
     }
 
     @Test
-    void alteredTokenIsRejected() {
+    void tamperedResumeTokenIsRejected() {
         String token = tokenAfter(0);
         String unusedBits = token.substring(0, token.length() - 1) + (char) (token.charAt(token.length() - 1) + 1);
         assertThrows(IllegalArgumentException.class, () -> resume(store, unusedBits));

@@ -23,13 +23,13 @@ class BackgroundErrorHandlerTest {
     private final IOException second = new IOException("the second");
 
     @Test
-    void startsHealthy() {
+    void errorHandlerInitiallyReportsNoFailure() {
         health.check();
         assertFalse(health.failed());
     }
 
     @Test
-    void laterRejectionsReportTheFirstFailure() {
+    void writesRejectedAfterFatalErrorReportTheFirstFailure() {
         health.fail(first);
         health.fail(second);
         assertTrue(health.failed());
@@ -48,7 +48,7 @@ class BackgroundErrorHandlerTest {
     }
 
     @Test
-    void onlyAFailedFsyncStopsTheStore() {
+    void failedFsyncStopsTheStoreButOtherIoErrorsDoNot() {
         assertTrue(Failures.translate("testing", first, health) instanceof StoreIOException);
         assertTrue(
                 Failures.translate("testing", new NoSpaceException("file", null), health)

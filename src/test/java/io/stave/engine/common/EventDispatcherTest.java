@@ -52,7 +52,7 @@ class EventDispatcherTest {
     }
 
     @Test
-    void corruptLocationsAreReportedOnceUpToALimit() {
+    void corruptionEventIsSentOncePerLocationUpToALimit() {
         EventDispatcher events = new EventDispatcher(
                 Path.of("store"),
                 new StoreListener() {

@@ -33,14 +33,14 @@ class ExpiryClockTest {
     }
 
     @Test
-    void readAndDropTimesAgreeWithoutClockJumps() {
+    void expiryClockFollowsWallClockThatDoesNotJump() {
         pass(7000);
         assertEquals(1_007_000, guarded.now());
         assertEquals(1_007_000, guarded.forDropping());
     }
 
     @Test
-    void forwardJumpHidesValuesButDropsNothing() {
+    void forwardClockJumpHidesExpiredValuesButDeletesNone() {
         wall.advance(365L * 24 * 3600 * 1000);
         assertTrue(guarded.expired(1_000_001));
         assertEquals(1_000_000, guarded.forDropping());
@@ -52,7 +52,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void backwardJumpDropsNothingEarly() {
+    void backwardClockJumpDeletesNoValueEarly() {
         pass(1000);
         wall.set(400_000);
         assertEquals(400_000, guarded.now());
@@ -62,7 +62,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void userSuppliedClockIsTrusted() {
+    void userSuppliedClockIsNotCheckedForJumps() {
         wall.set(Long.MAX_VALUE);
         assertEquals(Long.MAX_VALUE, brought.forDropping());
         wall.set(5);
@@ -70,7 +70,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void onlyTheSystemClockIsGuarded() {
+    void onlyTheSystemClockIsCheckedForJumps() {
         assertTrue(ExpiryClock.isSystem(InstantSource.system()));
         assertTrue(ExpiryClock.isSystem(Clock.systemUTC()));
         assertTrue(ExpiryClock.isSystem(Clock.systemDefaultZone()));
@@ -115,7 +115,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void instantsAreRoundedDownAndClamped() {
+    void expiryTimesAreRoundedDownAndClamped() {
         assertEquals(5, ExpiryClock.millis(Instant.ofEpochMilli(5).plusNanos(999_999)));
         assertEquals(-5, ExpiryClock.millis(Instant.ofEpochMilli(-5)));
         assertEquals(Long.MAX_VALUE, ExpiryClock.millis(Instant.MAX));
@@ -139,7 +139,7 @@ class ExpiryClockTest {
     }
 
     @Test
-    void lastOfExpiryAndTimeToLiveWins() {
+    void laterOfExpiryAndTimeToLiveCallsOverridesTheOther() {
         WriteOptions instant = DEFAULTS.timeToLive(Duration.ofDays(1)).expiry(Instant.ofEpochMilli(9));
         assertEquals(9, brought.expiry(instant));
         assertEquals(1_000_003, brought.expiry(instant.timeToLive(Duration.ofMillis(3))));

@@ -21,7 +21,7 @@ class HistogramTest {
     }
 
     @Test
-    void percentilesAreUpperBoundsWithinAnEighth() {
+    void percentilesOverestimateByAtMostAnEighth() {
         Histogram histogram = new Histogram();
         for (int i = 1; i <= 1000; i++) {
             histogram.add(i);
@@ -35,7 +35,7 @@ class HistogramTest {
     }
 
     @Test
-    void smallValuesAndMaximumAreExact() {
+    void histogramRecordsSmallValuesAndMaximumExactly() {
         Histogram histogram = new Histogram();
         histogram.add(0);
         histogram.add(7);

@@ -21,7 +21,7 @@ class ParallelTest {
     private static final List<Integer> PARTS = IntStream.range(0, 100).boxed().toList();
 
     @Test
-    void eachPartRunsOnceWithAnyThreadCount() throws IOException {
+    void eachParallelTaskRunsOnceWithAnyThreadCount() throws IOException {
         for (int threads : new int[] {0, 1, 2, 7, 1000}) {
             Set<Integer> done = ConcurrentHashMap.newKeySet();
             AtomicInteger runs = new AtomicInteger();
@@ -38,7 +38,7 @@ class ParallelTest {
     }
 
     @Test
-    void callingThreadParticipates() throws IOException {
+    void callingThreadAlsoRunsTasks() throws IOException {
         Set<Thread> threads = ConcurrentHashMap.newKeySet();
         CyclicBarrier all = new CyclicBarrier(3);
         Parallel.forEach("parallel", List.of(1, 2, 3), 3, part -> {
@@ -57,14 +57,14 @@ class ParallelTest {
     }
 
     @Test
-    void singleThreadRunsPartsInOrder() throws IOException {
+    void singleThreadRunsTasksInOrder() throws IOException {
         StringBuilder order = new StringBuilder();
         Parallel.forEach("parallel", List.of("a", "b", "c"), 1, order::append);
         assertEquals("abc", order.toString());
     }
 
     @Test
-    void noPartStartsAfterAFailure() {
+    void noParallelTaskStartsAfterOneHasFailed() {
         AtomicInteger runs = new AtomicInteger();
         IOException failure = new IOException("no");
         assertSame(
@@ -80,7 +80,7 @@ class ParallelTest {
     }
 
     @Test
-    void waitsForRunningPartsAndThrowsFirstFailure() {
+    void parallelRunAwaitsRunningTasksThenThrowsFirstFailure() {
         CyclicBarrier all = new CyclicBarrier(3);
         AtomicInteger ended = new AtomicInteger();
         IllegalStateException e = assertThrows(
@@ -102,7 +102,7 @@ class ParallelTest {
      * The caller must not proceed while parts are running: they may be writing to memory that is about to be unmapped.
      */
     @Test
-    void waitsForRunningPartsAfterOutOfMemory() {
+    void parallelRunAwaitsRunningTasksAfterOutOfMemory() {
         Thread caller = Thread.currentThread();
         CyclicBarrier all = new CyclicBarrier(2);
         AtomicInteger ended = new AtomicInteger();
@@ -126,7 +126,7 @@ class ParallelTest {
     }
 
     @Test
-    void errorIsRethrownUnwrapped() {
+    void errorInParallelTaskIsRethrownUnwrapped() {
         assertThrows(
                 StackOverflowError.class,
                 () -> Parallel.forEach("parallel", List.of(1, 2), 2, part -> {

@@ -62,7 +62,7 @@ class RecoverableErrorsTest {
     }
 
     @Test
-    void errorStateIsLoggedOnStartAndEnd() {
+    void recoverableErrorIsLoggedWhenItBeginsAndEnds() {
         for (int i = 0; i < 500; i++) {
             errors.failed(Work.HINTS, cause);
             errors.failed(Work.WRITES, cause);
@@ -90,7 +90,7 @@ class RecoverableErrorsTest {
 
     /** Otherwise a readiness probe that blocks all writes would never see one succeed. */
     @Test
-    void failingStateTimesOut() {
+    void recoverableErrorStateClearsAfterATimeout() {
         errors.failed(Work.WRITES, cause);
         assertTrue(errors.failing(Work.WRITES));
         clock.sleep(TimeUnit.SECONDS.toNanos(10));

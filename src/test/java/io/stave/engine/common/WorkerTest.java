@@ -46,7 +46,7 @@ class WorkerTest {
     }
 
     @Test
-    void runsTasksInOrderOnOneDaemonThread() throws Exception {
+    void workerRunsTasksInOrderOnOneDaemonThread() throws Exception {
         List<Integer> order = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<Thread> last = new CompletableFuture<>();
         for (int i = 0; i < 1000; i++) {
@@ -62,13 +62,13 @@ class WorkerTest {
     }
 
     @Test
-    void startsItsThreadLazily() {
+    void workerStartsItsThreadLazily() {
         assertFalse(Thread.getAllStackTraces().keySet().stream()
                 .anyMatch(thread -> thread.getName().equals("stave-test")));
     }
 
     @Test
-    void losesNoConcurrentlySubmittedTask() throws Exception {
+    void workerLosesNoConcurrentlySubmittedTask() throws Exception {
         AtomicInteger ran = new AtomicInteger();
         List<Background<Boolean>> givers = new ArrayList<>();
         for (int t = 0; t < 4; t++) {
@@ -110,7 +110,7 @@ class WorkerTest {
     }
 
     @Test
-    void canBeClosedFromItsOwnThread() throws Exception {
+    void workerCanBeClosedFromItsOwnThread() throws Exception {
         CompletableFuture<Thread> closed = new CompletableFuture<>();
         worker.execute(() -> {
             worker.close();
@@ -122,13 +122,13 @@ class WorkerTest {
     }
 
     @Test
-    void canBeClosedBeforeItsFirstTaskAndTwice() {
+    void workerCanBeClosedTwiceAndBeforeItsFirstTask() {
         worker.close();
         worker.close();
     }
 
     @Test
-    void interruptedCloseWaitsAndKeepsTheFlag() throws Exception {
+    void interruptedCloseStillWaitsAndPreservesTheInterrupt() throws Exception {
         CountDownLatch go = new CountDownLatch(1);
         AtomicInteger ran = new AtomicInteger();
         worker.execute(() -> await(go));
@@ -146,7 +146,7 @@ class WorkerTest {
 
     /** An interrupted callback rightly restores the flag, but the store's thread must keep running (I13). */
     @Test
-    void survivesTaskThatSetsTheInterruptFlag() throws Exception {
+    void workerSurvivesTaskThatSetsTheInterruptFlag() throws Exception {
         CompletableFuture<Thread> first = new CompletableFuture<>();
         worker.execute(() -> {
             Thread.currentThread().interrupt();
@@ -164,7 +164,7 @@ class WorkerTest {
     }
 
     @Test
-    void survivesAnInterruptFromOutside() throws Exception {
+    void workerSurvivesAnInterruptFromAnotherThread() throws Exception {
         CompletableFuture<Thread> first = new CompletableFuture<>();
         worker.execute(() -> first.complete(Thread.currentThread()));
         Thread thread = get(first);
@@ -193,7 +193,7 @@ class WorkerTest {
     }
 
     @Test
-    void recognizesItsOwnThread() throws Exception {
+    void workerDetectsWhetherCallerIsItsOwnThread() throws Exception {
         assertFalse(worker.isCurrentThread());
         CompletableFuture<Boolean> own = new CompletableFuture<>();
         worker.execute(() -> own.complete(worker.isCurrentThread()));
@@ -201,7 +201,7 @@ class WorkerTest {
     }
 
     @Test
-    void runsRecurringTaskWhenWoken() {
+    void workerRunsRecurringTaskWhenWoken() {
         for (int i = 0; i < 200; i++) {
             int before = duties.get();
             worker.wake();
@@ -210,7 +210,7 @@ class WorkerTest {
     }
 
     @Test
-    void runsRecurringTaskAgainWhenDue() {
+    void workerRerunsRecurringTaskAfterItsDelay() {
         pause.set(1);
         worker.wake();
         Background.await(() -> duties.get() > 20);

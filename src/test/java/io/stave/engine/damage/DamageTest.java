@@ -96,7 +96,7 @@ class DamageTest {
 
     /** Guards the properties that other tests expect of {@link StoreImages#LONG_SEGMENTS}. */
     @Test
-    void longSegmentsImageIsLargeEnough() {
+    void longSegmentsFixtureHasEnoughKeysAndLargeValues() {
         StoreImage image = StoreImages.LONG_SEGMENTS.get();
         Map<String, byte[]> files = image.files();
         assertTrue(image.contents().size() > 4000, () -> image.contents().size() + " keys");

@@ -41,7 +41,7 @@ class ManifestRollbackTest {
 
     /** Each close releases the reserved ids, so files created later exceed the older MANIFEST's ceiling. */
     @Test
-    void manifestOfEarlierCleanCloseIsRejected() {
+    void openRejectsManifestRolledBackToEarlierCleanClose() {
         StoreImage image = new StoreImageBuilder()
                 .open()
                 .put(0, 9)
@@ -58,7 +58,7 @@ class ManifestRollbackTest {
     }
 
     @Test
-    void manifestOfTheNewStoreIsRejected() {
+    void openRejectsManifestRolledBackToStoreCreation() {
         StoreImage image = new StoreImageBuilder()
                 .open()
                 .close()
@@ -71,7 +71,7 @@ class ManifestRollbackTest {
     }
 
     @Test
-    void manifestFromBeforeAMergeIsRejected() {
+    void openRejectsManifestRolledBackToBeforeAMerge() {
         StoreImage image = new StoreImageBuilder()
                 .open()
                 .put(0, 9)
@@ -94,7 +94,7 @@ class ManifestRollbackTest {
      * state.
      */
     @Test
-    void manifestOfSameSessionYieldsAnEarlierState() {
+    void manifestRolledBackWithinOneRunYieldsAnEarlierState() {
         StoreImage image = new StoreImageBuilder()
                 .open()
                 .put(0, 2000)
@@ -109,7 +109,7 @@ class ManifestRollbackTest {
 
     /** No valid log has sequences above the ceiling. */
     @Test
-    void manifestWithCeilingBelowTheLogIsRejected() {
+    void openRejectsManifestWhoseSequenceLimitIsBelowTheLog() {
         StoreImage image = new StoreImageBuilder()
                 .open()
                 .put(0, 9)

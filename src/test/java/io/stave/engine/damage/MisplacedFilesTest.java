@@ -70,7 +70,7 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void swappedHintsAreNotUsed() {
+    void swappedHintFilesAreIgnored() {
         DamagedStore store = store().swap(hint(FIRST), hint(SECOND));
         assertEquals(null, refusal(store));
         try (Stave open = Engine.open(store.disk(), StoreImageBuilder.OPTIONS, true)) {
@@ -81,13 +81,13 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void hintOfAnotherStoreIsNotUsed() {
+    void hintFileOfAnotherStoreIsIgnored() {
         assertEquals(null, refusal(store().put("foreign hint", hint(FIRST), other.file(hint(FIRST)))));
     }
 
     /** Such a hint comes from a copy that was taken of the open store and then recovered. */
     @Test
-    void hintOfShorterVersionOfSegmentIsNotUsed() throws IOException {
+    void hintFileWrittenBeforeItsSegmentGrewIsIgnored() throws IOException {
         StoreImage longer = new StoreImageBuilder()
                 .open()
                 .put(0, 9)
@@ -105,7 +105,7 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void segmentInPlaceOfHintIsNotUsed() {
+    void segmentRenamedToAHintFileIsIgnored() {
         assertEquals(null, refusal(store().put("segment for a hint", hint(FIRST), image.file(FIRST))));
         assertCorrupt(
                 FIRST, "magic STAVESEG", "STAVEHNT", store().put("hint for a segment", FIRST, image.file(hint(FIRST))));
@@ -139,7 +139,7 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void newerFormatIsRejectedButNewerHintIsIgnored() {
+    void newerFileFormatFailsOpenExceptForHintFiles() {
         for (String file : new String[] {FIRST, "MANIFEST"}) {
             FormatVersionException e = assertInstanceOf(
                     FormatVersionException.class,
@@ -151,7 +151,7 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void unreadableFileIsAnErrorUnlessItIsAHint() {
+    void unreadableFileFailsOpenUnlessItIsAHintFile() {
         for (String file : new String[] {FIRST, "MANIFEST"}) {
             StoreIOException e = assertInstanceOf(StoreIOException.class, refusal(store().unreadable(file)));
             assertEquals(true, e.getMessage().contains(file), e::getMessage);
@@ -163,7 +163,7 @@ class MisplacedFilesTest {
 
     /** A renamed copy proves nothing, so it is deleted like any crash leftover. */
     @Test
-    void unlistedCopyUnderAnotherIdIsDeleted() {
+    void segmentCopyNotInTheManifestIsDeleted() {
         assertEquals(null, refusal(store().put("copy", SegmentNames.segment(3), image.file(FIRST))));
         assertEquals(null, refusal(store().put("copy", hint(SegmentNames.segment(3)), image.file(hint(FIRST)))));
         assertEquals(null, refusal(store().put("garbage", SegmentNames.segment(-1), new byte[500])));
@@ -171,7 +171,7 @@ class MisplacedFilesTest {
 
     /** No crash can leave such a file, so the store must not delete it, and something is wrong. */
     @Test
-    void unlistedForeignSegmentFailsOpenAndIsKept() {
+    void strayForeignSegmentFailsOpenAndIsNotDeleted() {
         assertCorrupt(
                 SegmentNames.segment(7),
                 "store id " + image.storeId(),
@@ -180,7 +180,7 @@ class MisplacedFilesTest {
     }
 
     @Test
-    void unlistedNewerFormatSegmentFailsOpenAndIsKept() {
+    void strayNewerFormatSegmentFailsOpenAndIsNotDeleted() {
         String name = SegmentNames.segment(7);
         FormatVersionException e = assertInstanceOf(
                 FormatVersionException.class, refusal(store().put("newer", name, DamageKind.newer(image.file(FIRST)))));

@@ -150,7 +150,7 @@ class RealDamageTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"nowhere", "itself"})
-    void danglingSymlinksAreHandled(String where) throws IOException {
+    void danglingSymlinkFailsOpenOnlyForRequiredFiles(String where) throws IOException {
         for (String file : List.of(FIRST, HINT, "MANIFEST", "OWNER", "STATS", "RESERVE", "000000000000000f.seg")) {
             Path path = temporary.resolve("store with " + file);
             new DamagedStore(image).saveTo(path);

@@ -85,14 +85,14 @@ class DiskSpaceTest {
     }
 
     @Test
-    void admitsWriteThatLeavesTheReserveIntact() throws IOException {
+    void writeIsAdmittedIfReservedDiskSpaceStaysFree() throws IOException {
         directory.usable(KEPT + 1000);
         space.admit(1000, 0, false);
         assertEquals(0, refusals.get());
     }
 
     @Test
-    void rejectsWriteThatWouldUseTheReserve() {
+    void writeIsRejectedIfItNeedsReservedDiskSpace() {
         directory.usable(KEPT + 1000);
         StoreFullException full = assertThrows(StoreFullException.class, () -> space.admit(1001, 0, false));
         assertTrue(full.getMessage().contains("1001") && full.getMessage().contains("1000"), full.getMessage());
@@ -100,14 +100,14 @@ class DiskSpaceTest {
     }
 
     @Test
-    void admissionIncludesTheHintEntry() throws IOException {
+    void freeSpaceCheckCountsTheWritesHintEntry() throws IOException {
         directory.usable(KEPT + 1000);
         assertThrows(StoreFullException.class, () -> space.admit(980, 21, false));
         space.admit(980, 20, false);
     }
 
     @Test
-    void spaceIsReservedForPendingHints() throws IOException {
+    void diskSpaceIsReservedForUnwrittenHintFiles() throws IOException {
         Segment active = Segment.synced(LogFile.STORE, 1, directory.allocate(1), 5000, 1, 9);
         active.addHintBytes(700);
         space = space(SEGMENT, active);
@@ -117,7 +117,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void deletesMayUseTheirReserve() throws IOException {
+    void deletesMayUseDiskSpaceThatPutsMayNot() throws IOException {
         directory.usable(KEPT);
         assertThrows(StoreFullException.class, () -> space.admit(1, 0, false));
         space.admit(DELETES + MARGIN - 100, 100, true);
@@ -128,7 +128,7 @@ class DiskSpaceTest {
 
     /** A running merge has already consumed its part of the reserve. */
     @Test
-    void writtenMergeOutputIsNotReservedTwice() throws IOException {
+    void mergeOutputAlreadyWrittenIsNotReservedTwice() throws IOException {
         space.round().begin(List.of(sealed(80_000, 60_000)));
         space.makeRoomForCopies(60_000);
         space.round().copied(60_000);
@@ -140,7 +140,7 @@ class DiskSpaceTest {
 
     /** Otherwise puts could claim the same space, which is free until the merge writes it. */
     @Test
-    void spaceForPlannedMergeOutputIsProtected() throws IOException {
+    void writesCannotUseSpaceReservedForMergeOutput() throws IOException {
         space.round().begin(List.of(sealed(80_000, 60_000)));
         space.makeRoomForCopies(60_000);
         directory.usable(MERGE + 100);
@@ -157,7 +157,7 @@ class DiskSpaceTest {
 
     /** Otherwise it would briefly count twice: as about to be freed, and as free. */
     @Test
-    void spaceFreedByMergeIsReservedImmediately() throws IOException {
+    void spaceFreedByMergeRefillsTheMergeReserveFirst() throws IOException {
         Segment input = sealed(50_000, 40_000);
         space.round().begin(List.of(input));
         space.makeRoomForCopies(40_000);
@@ -176,7 +176,7 @@ class DiskSpaceTest {
 
     /** The delete must not be rejected while the input file is being removed. */
     @Test
-    void deleteWaitsForMergeInputToBeFreed() throws Exception {
+    void deleteOnFullDiskWaitsWhileMergeInputIsBeingRemoved() throws Exception {
         Segment input = sealed(50_000, 40_000);
         space.round().begin(List.of(input));
         space.makeRoomForCopies(40_000);
@@ -202,7 +202,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void spaceForHintInProgressIsProtected() throws IOException {
+    void writesCannotUseSpaceReservedForHintBeingWritten() throws IOException {
         directory.usable(MERGE + 1000);
         assertTrue(space.makeRoomForHint(600));
         assertThrows(StoreFullException.class, () -> space.admit(401, 0, true));
@@ -213,7 +213,7 @@ class DiskSpaceTest {
 
     /** A merge can add hints that its inputs lacked. If deletes used up that space, eventually no merge could start. */
     @Test
-    void netGrowthOfAMergeIsReserved() throws IOException {
+    void spaceIsReservedIfMergeOutputExceedsItsInput() throws IOException {
         space.round().begin(List.of(sealed(50_000, 50_000)));
         space.makeRoomForCopies(90_000);
         space.round().copied(90_000);
@@ -227,7 +227,7 @@ class DiskSpaceTest {
      * unnoticed.
      */
     @Test
-    void freeSpaceIsRecheckedBeforeItRunsOut() throws IOException {
+    void cachedFreeSpaceIsRefreshedOnceHalfOfItIsUsed() throws IOException {
         directory.usable(KEPT + 100_000);
         space.admit(20_000, 0, false); // 80,000 left, half of it usable without a recheck
         directory.usable(0);
@@ -238,7 +238,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void rejectionLeavesNoCredit() {
+    void freeSpaceIsQueriedAgainAfterARejectedWrite() {
         directory.usable(KEPT + 100);
         assertThrows(StoreFullException.class, () -> space.admit(101, 0, false));
         directory.usable(0);
@@ -246,7 +246,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void reserveIsAtMostAnEighthOfTheVolume() throws IOException {
+    void reservedSpaceIsAtMostAnEighthOfTheVolume() throws IOException {
         space = space(1L << 60, sealed(1L << 60, 0));
         directory.usable(VOLUME / 8 + MARGIN + 1000);
         space.admit(1000, 0, false);
@@ -254,7 +254,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void reserveSufficesToMergeTheLongestSegment() throws IOException {
+    void reservedSpaceSufficesToMergeTheLargestSegment() throws IOException {
         space = space(SEGMENT, sealed(300_000, 250_000));
         directory.usable(merge(250_000, 1) + DELETES + MARGIN);
         space.admit(1, 0, true);
@@ -265,7 +265,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void pressureIsReportedBeforeWritesAreRejected() throws IOException {
+    void diskPressureIsReportedBeforeWritesAreRejected() throws IOException {
         directory.usable(KEPT + 2 * SEGMENT);
         assertEquals(DiskPressure.NONE, space.pressure());
         directory.usable(KEPT + 2 * SEGMENT - 1);
@@ -277,7 +277,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void hintsAndStatsDoNotUseTheMergeReserve() throws IOException {
+    void hintAndStatsFilesDoNotUseSpaceReservedForMerges() throws IOException {
         directory.usable(MERGE + 500);
         assertTrue(space.makeRoomForHint(500));
         assertFalse(space.makeRoomForHint(501));
@@ -288,7 +288,7 @@ class DiskSpaceTest {
 
     /** If the inputs had no hints, the merge could leave the disk fuller than before. */
     @Test
-    void mergeSkipsHintThatWouldStarveTheNextMerge() throws IOException {
+    void mergeSkipsHintFileIfNextMergeWouldLackSpace() throws IOException {
         List<Segment> inputs = List.of(sealed(50_000, 10_000));
         space.round().begin(inputs);
         space.makeRoomForCopies(10_000);
@@ -312,7 +312,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void reserveFileHoldsSpaceWhileDiskIsLow() throws IOException {
+    void reserveFileExistsOnlyWhileDiskSpaceIsLow() throws IOException {
         disk.capacity(4 << 20);
         long all = disk.usableBytes();
         space.refill();

@@ -128,7 +128,7 @@ class FullDiskTest {
 
     /** The put gets the whole group rejected. */
     @Test
-    void deleteSucceedsInGroupWithRejectedPut() throws Exception {
+    void deleteSucceedsOnFullDiskWhenPutInSameGroupIsRejected() throws Exception {
         directory.capacity(120_000);
         GateDirectory gated = new GateDirectory(directory);
         try (Stave store = Engine.open(gated, OPTIONS.mergePolicy(MergePolicy.manual()), false)) {
@@ -205,7 +205,7 @@ class FullDiskTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {0, 40_000})
-    void loopOfDeletesEmptiesTheStore(long keptForRoot) throws IOException {
+    void deletingKeysInALoopEmptiesAStoreOnAFullDisk(long keptForRoot) throws IOException {
         directory.capacity(400_000);
         directory.keepForRoot(keptForRoot);
         try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false)) {

@@ -56,7 +56,7 @@ class ReserveTest {
     }
 
     @Test
-    void growsIncrementallyAndShrinksInBlocks() throws IOException {
+    void reserveFileGrowsIncrementallyAndShrinksInBlocks() throws IOException {
         long usable = directory.usableBytes();
         Reserve reserve = Reserve.open(directory);
         assertTrue(reserve.grow(2 * PIECE));
@@ -76,7 +76,7 @@ class ReserveTest {
     }
 
     @Test
-    void isReleasedOnlyOnce() throws IOException {
+    void reserveFileIsReleasedOnlyOnce() throws IOException {
         Reserve reserve = reserve(PIECE);
         assertTrue(reserve.release());
         assertFalse(reserve.release());
@@ -85,7 +85,7 @@ class ReserveTest {
     }
 
     @Test
-    void failedGrowthKeepsTheCurrentSize() throws IOException {
+    void reserveFileKeepsItsSizeIfGrowingFails() throws IOException {
         Reserve reserve = reserve(PIECE);
         directory.failAt(1, Fault.ENOSPC.on(Fault.Call.WRITE));
         assertFalse(reserve.grow(2 * PIECE));
@@ -99,7 +99,7 @@ class ReserveTest {
     }
 
     @Test
-    void existingFileIsReusedOnOpen() throws IOException {
+    void existingReserveFileIsReusedOnOpen() throws IOException {
         reserve(2 * PIECE).close();
         Reserve next = Reserve.open(directory);
         assertEquals(2 * PIECE, next.bytes());
@@ -166,7 +166,7 @@ class ReserveTest {
     }
 
     @Test
-    void reserveIsRefilledWhenSpaceReturns() throws IOException {
+    void reserveFileIsRegrownWhenSpaceBecomesFree() throws IOException {
         try (Stave store = filledByOthers()) {
             long length = length();
             for (int i = 30; i < 40; i++) {

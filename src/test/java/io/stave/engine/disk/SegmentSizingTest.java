@@ -28,7 +28,7 @@ class SegmentSizingTest {
     }
 
     @Test
-    void segmentFitsFourGroupsUpToASixteenthOfStore() {
+    void segmentHoldsFourWriteGroupsButAtMostASixteenthOfStore() {
         long volume = 1000 * 1024 * MIB;
         assertEquals(34 * MIB, sizing(256 * MIB, volume, 1024 * MIB).ofGroups(8 * MIB));
         assertEquals(64 * MIB, sizing(256 * MIB, volume, 1024 * MIB).ofGroups(64 * MIB));
@@ -38,7 +38,7 @@ class SegmentSizingTest {
     }
 
     @Test
-    void lengthGrowsWithStoreFrom4MiBToConfiguredMax() {
+    void segmentSizeGrowsWithStoreFrom4MiBToConfiguredMax() {
         long volume = 1000 * 1024 * MIB;
         assertEquals(4 * MIB, length(256 * MIB, volume, 64));
         assertEquals(4 * MIB, length(256 * MIB, volume, 128 * MIB));
@@ -67,14 +67,14 @@ class SegmentSizingTest {
     }
 
     @Test
-    void minGarbageScalesWithSegmentLength() {
+    void garbageThresholdForMergingScalesWithSegmentSize() {
         assertEquals(16 * MIB, sizing(256 * MIB, 1000 * 1024 * MIB, 64).minGarbage());
         assertEquals(256, sizing(4 * KIB, 1000 * 1024 * MIB, 64).minGarbage());
         assertEquals(2 * MIB, sizing(256 * MIB, 1024 * MIB, 64).minGarbage());
     }
 
     @Test
-    void configuredLengthIsTheMaximum() {
+    void segmentSizeNeverExceedsTheConfiguredLength() {
         assertEquals(4 * KIB, length(4 * KIB, 1000 * 1024 * MIB, 4096 * MIB));
         assertEquals(4 * KIB, length(4 * KIB, 1000 * 1024 * MIB, 64));
     }

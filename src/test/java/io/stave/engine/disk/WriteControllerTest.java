@@ -61,7 +61,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void noStallUpToTheGarbageLimit() {
+    void writesDoNotStallBelowTheGarbageLimit() {
         controller.planned(true);
         dead(LIMIT);
         assertEquals(0, append(1000));
@@ -70,7 +70,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void writeRateMatchesMergeRateAtHalfStrength() {
+    void writeRateEqualsMergeRateAtHalfOfFullThrottling() {
         controller.planned(true);
         mergeGivesBack10MiBASecond();
         dead(LIMIT + STEP / 2);
@@ -82,7 +82,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void stallsGrowWithGarbage() {
+    void writeStallsLengthenAsGarbageGrows() {
         controller.planned(true);
         mergeGivesBack10MiBASecond();
         long before = 0;
@@ -96,7 +96,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void noGroupStallsLongerThanHalfASecond() {
+    void noWriteStallExceedsHalfASecond() {
         controller.planned(true);
         dead(STORE / 2);
         long started = clock.now;
@@ -139,7 +139,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void noStallIfMergingCannotHelp() {
+    void writesDoNotStallIfNoMergeCanReclaimSpace() {
         dead(STORE / 2);
         assertEquals(0, append(1000));
         controller.planned(true);
@@ -153,7 +153,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void garbageCreatedSinceLastPlanCounts() {
+    void garbageCreatedSinceLastMergePlanCausesStalls() {
         mergeGivesBack10MiBASecond();
         dead(LIMIT);
         controller.planned(false);
@@ -196,7 +196,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void nearlyFullDiskThrottlesLikeGarbage() {
+    void nearlyFullDiskThrottlesWrites() {
         dead(0);
         controller.planned(true);
         mergeGivesBack10MiBASecond();
@@ -219,7 +219,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void unsealedGarbageCountsOnlyBeyondOneSegment() throws IOException {
+    void unsealedGarbageStallsWritesOnlyBeyondOneSegment() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         SegmentHeader header = new SegmentHeader(LogFile.STORE, 2, 10, 0);
         SegmentAppender active = SegmentAppender.create(directory, header, 64 * MIB, mapping -> {}, Runnable::run);
@@ -234,7 +234,7 @@ class WriteControllerTest {
     }
 
     @Test
-    void garbageInCorruptSegmentsIsIgnored() {
+    void garbageInCorruptSegmentsDoesNotStallWrites() {
         controller.planned(true);
         dead(STORE / 2);
         segment.markDamaged();

@@ -42,7 +42,7 @@ class CrashEnumeratorTest {
     @EnumSource(
             mode = EnumSource.Mode.EXCLUDE,
             names = {"CREATE", "UNSEALED"})
-    void sameSeedGivesTheSameBytesAtEveryPoint(Workload workload) {
+    void sameSeedGivesIdenticalFilesAtEveryCrashPoint(Workload workload) {
         Recording one = workload.record(3);
         Recording two = workload.record(3);
         assertEquals(show(one), show(two));
@@ -69,7 +69,7 @@ class CrashEnumeratorTest {
     }
 
     @Test
-    void workloadsCoverEveryDiskOperation() {
+    void crashWorkloadsCoverEveryKindOfDiskOperation() {
         Set<String> done = new TreeSet<>();
         for (Workload workload : Workload.values()) {
             for (Operation operation : workload.record(1).log()) {
@@ -114,7 +114,7 @@ class CrashEnumeratorTest {
     }
 
     @Test
-    void printedCaseReproducesTheSameBytes() {
+    void printedCrashCaseCanBeParsedAndReproduced() {
         Recording recording = Workload.ROLL.record(1);
         for (int point : new int[] {20, 21, 33, recording.end()}) {
             Replay replay = recording.replay();
@@ -137,7 +137,7 @@ class CrashEnumeratorTest {
     }
 
     @Test
-    void lastRecordIsTornAtEveryByte() {
+    void crashStatesIncludeLastRecordTornAtEveryByte() {
         Recording recording = Workload.PUT.record(1);
         int appends = 0;
         Replay replay = recording.replay();
@@ -168,7 +168,7 @@ class CrashEnumeratorTest {
     }
 
     @Test
-    void everyStateIsCheckedOnceAndItsRecoveryCrashed() {
+    void eachDistinctCrashStateIsCheckedOnceWithNestedCrashes() {
         Recording recording = Workload.BATCH.record(1);
         Set<StateFingerprint> different = new HashSet<>();
         int points = 0;
@@ -211,25 +211,25 @@ class CrashEnumeratorTest {
     }
 
     @Test
-    void missingSegmentFsyncIsDetected() {
+    void crashCheckerDetectsMissingSegmentFsync() {
         String message = convicted(Workload.PUT, LyingDisk.aboutFiles(name -> name.endsWith(".seg")));
         assertTrue(message.contains("workload PUT, seed 1, point "), message);
         assertTrue(message.contains("replay: mvn test -Dtest=CrashStatesTest"), message);
     }
 
     @Test
-    void missingManifestFsyncIsDetected() {
+    void crashCheckerDetectsMissingManifestFsync() {
         convicted(Workload.PUT, LyingDisk.aboutFiles(name -> name.startsWith("MANIFEST")));
     }
 
     @Test
-    void missingDirectoryFsyncIsDetected() {
+    void crashCheckerDetectsMissingDirectoryFsync() {
         convicted(Workload.PUT, LyingDisk.aboutNames());
     }
 
     /** The disk lies only about merge outputs, which are the segments that are never extended. */
     @Test
-    void missingMergeOutputFsyncIsDetected() {
+    void crashCheckerDetectsMissingMergeOutputFsync() {
         Set<String> appended = new TreeSet<>();
         for (Operation operation : Workload.MERGE.record(1).log()) {
             if (operation.kind() == Operation.Kind.EXTEND) {

@@ -25,7 +25,7 @@ class KeydirCrashStatesTest {
 
     @ParameterizedTest
     @EnumSource(names = {"CLOSE_AND_OPEN", "RECOVER_WRITES_WHILE_LOADING", "BLOB_MERGED"})
-    void everyCrashStateRecovers(Workload workload) {
+    void everyCrashStateRecoversWithTheAlternativeKeydir(Workload workload) {
         assumeFalse(ChosenKeydir.isCompact(), "CrashStatesTest tries all workloads with the compact keydir");
         try (CrashEnumerator enumeration =
                 new CrashEnumerator(Runtime.getRuntime().availableProcessors(), POINTS, NestedCrashMode.SOME)) {

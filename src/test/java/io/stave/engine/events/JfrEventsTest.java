@@ -151,7 +151,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void rollEventNamesBothSegments() throws Exception {
+    void segmentRollEventNamesOldAndNewSegment() throws Exception {
         try (Stave store = open()) {
             List<RecordedEvent> rolls = record("io.stave.Roll", () -> put(store, 0, 20));
             List<SegmentStats> segments = store.stats().segments();
@@ -199,7 +199,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void forceEventHasSegmentAndBytes() throws Exception {
+    void fsyncEventReportsSegmentAndByteCount() throws Exception {
         try (Stave store = open()) {
             put(store, 0, 1);
             long before = store.stats().commits().bytesWritten();
@@ -286,7 +286,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void stopEventHasTheCause() throws Exception {
+    void storeStoppedEventReportsTheCause() throws Exception {
         try (Stave store = open()) {
             put(store, 0, 1);
             RecordedEvent stop = only(record("io.stave.Stop", () -> {
@@ -345,7 +345,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void nothingIsAllocatedWithoutARecording() {
+    void jfrEventsAllocateNothingWithoutARecording() {
         ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         long id = Thread.currentThread().getId();
         assertNull(JfrEvents.beginOperation());
@@ -364,7 +364,7 @@ class JfrEventsTest {
     }
 
     @Test
-    void isPresentIsFalseForMissingClass() {
+    void classPresenceCheckIsFalseForMissingClass() {
         assertTrue(JfrEvents.isPresent("jdk.jfr.Event"));
         assertFalse(JfrEvents.isPresent("jdk.jfr.NoSuchClass"));
     }

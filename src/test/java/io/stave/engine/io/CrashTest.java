@@ -57,7 +57,7 @@ class CrashTest {
     }
 
     @Test
-    void unsyncedFileWithSyncedNameIsEmpty() throws IOException {
+    void crashEmptiesUnsyncedFileWhoseDirectoryWasSynced() throws IOException {
         try (WritableFile file = disk.create("a")) {
             write(file, "x", 0);
         }
@@ -66,7 +66,7 @@ class CrashTest {
     }
 
     @Test
-    void renamedUnsyncedFileMayBeEmpty() throws IOException {
+    void crashMayEmptyAFileRenamedBeforeFsync() throws IOException {
         durable("MANIFEST", "old").close();
         try (WritableFile file = disk.create("MANIFEST.tmp")) {
             write(file, "new", 0);
@@ -80,7 +80,7 @@ class CrashTest {
     }
 
     @Test
-    void renameIsUndoneUnlessDirectoryIsSynced() throws IOException {
+    void crashUndoesRenameUnlessDirectoryIsSynced() throws IOException {
         durable("a", "a").close();
         disk.rename("a", "b");
         assertEquals(List.of("a"), disk.afterCrash(CrashState.syncedOnly()).list());
@@ -89,7 +89,7 @@ class CrashTest {
     }
 
     @Test
-    void unlinkMaySurviveWhileAnEarlierOneDoesNot() throws IOException {
+    void crashMayPersistALaterUnlinkButNotAnEarlierOne() throws IOException {
         durable("a", "a").close();
         durable("b", "b").close();
         disk.delete("a");
@@ -100,7 +100,7 @@ class CrashTest {
     }
 
     @Test
-    void undoneDeleteRestoresOnlySyncedBytes() throws IOException {
+    void fileWhoseDeleteIsLostInCrashKeepsItsSyncedBytes() throws IOException {
         WritableFile file = durable("a", "forced");
         write(file, "-more", 6);
         disk.delete("a");
@@ -110,7 +110,7 @@ class CrashTest {
     }
 
     @Test
-    void recreatedFileIsEitherOldOrNew() throws IOException {
+    void recreatedFileHasOldOrNewContentAfterCrash() throws IOException {
         durable("a", "old").close();
         disk.delete("a");
         try (WritableFile file = disk.create("a")) {
@@ -146,7 +146,7 @@ class CrashTest {
     // ---- what survives of writes
 
     @Test
-    void writesSurviveInAnySubset() throws IOException {
+    void crashMayPersistAnySubsetOfUnsyncedWrites() throws IOException {
         WritableFile file = durable("a", "....");
         write(file, "A", 0);
         write(file, "B", 1);
@@ -164,7 +164,7 @@ class CrashTest {
     }
 
     @Test
-    void lostAppendLeavesZerosBeforeASurvivingOne() throws IOException {
+    void appendLostInCrashLeavesZerosBeforeALaterOne() throws IOException {
         WritableFile file = durable("a", "");
         write(file, "AA", 0);
         write(file, "BB", 2);
@@ -172,7 +172,7 @@ class CrashTest {
     }
 
     @Test
-    void writeIsTornAtAnyByte() throws IOException {
+    void crashMayTearAWriteAtAnyByte() throws IOException {
         WritableFile file = durable("a", "..");
         write(file, "AB", 0);
         write(file, "CDEF", 2);
@@ -188,7 +188,7 @@ class CrashTest {
     }
 
     @Test
-    void sectorsSurviveIndependently() throws IOException {
+    void crashMayPersistAnySubsetOfSectors() throws IOException {
         WritableFile file = durable("a", "");
         byte[] before = new byte[600];
         Arrays.fill(before, (byte) 1);
@@ -210,7 +210,7 @@ class CrashTest {
     }
 
     @Test
-    void extensionSurvivesAsZerosOrNotAtAll() throws IOException {
+    void unsyncedFileExtensionIsZerosOrLostAfterCrash() throws IOException {
         WritableFile file = durable("a", "x");
         file.extend(3);
         assertEquals("x", text(disk.afterCrash(CrashState.syncedOnly()), "a"));
@@ -218,7 +218,7 @@ class CrashTest {
     }
 
     @Test
-    void randomStatesAreReproducibleAndDiverse() throws IOException {
+    void randomCrashStatesAreReproducibleAndDiverse() throws IOException {
         WritableFile file = durable("a", "");
         for (int i = 0; i < 8; i++) {
             byte[] bytes = new byte[700];
@@ -247,14 +247,14 @@ class CrashTest {
     }
 
     @Test
-    void toStringDescribesTheState() {
+    void toStringDescribesTheCrashState() {
         assertEquals("random 42", CrashState.random(42).toString());
         assertEquals("torn #7 at 3", CrashState.torn(7, 3).toString());
         assertEquals("subset {1, 4}", subset(1, 4).toString());
     }
 
     @Test
-    void stateRoundTripsThroughItsStringForm() throws IOException {
+    void crashStateRoundTripsThroughItsStringForm() throws IOException {
         try (WritableFile file = durable("a", "durable")) {
             file.write(ByteBuffer.wrap(new byte[1500]), 3);
             write(file, "more", 1200);
@@ -281,7 +281,7 @@ class CrashTest {
     }
 
     @Test
-    void onlySelectedSectorsHoldGarbage() throws IOException {
+    void crashFillsOnlyTheSelectedSectorsWithGarbage() throws IOException {
         WritableFile file = durable("a", "");
         byte[] bytes = new byte[1600];
         Arrays.fill(bytes, (byte) 2);
@@ -301,7 +301,7 @@ class CrashTest {
     }
 
     @Test
-    void namesAndDataSurviveIndependently() throws IOException {
+    void crashPersistsRenamesAndFileDataIndependently() throws IOException {
         WritableFile file = durable("a", "old");
         write(file, "new", 0);
         disk.rename("a", "b");
@@ -356,7 +356,7 @@ class CrashTest {
     }
 
     @Test
-    void crashesBeforeTheChosenOperation() throws IOException {
+    void simulatedCrashOccursBeforeTheChosenOperation() throws IOException {
         disk.dieAt(2);
         WritableFile file = disk.create("a");
         write(file, "x", 0);
@@ -388,7 +388,7 @@ class CrashTest {
     }
 
     @Test
-    void logRecordsEveryOperation() throws IOException {
+    void simulatedDiskLogsEveryOperation() throws IOException {
         WritableFile file = disk.create("a");
         write(file, "abc", 5);
         file.extend(20);

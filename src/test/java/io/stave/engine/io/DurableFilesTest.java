@@ -28,7 +28,7 @@ class DurableFilesTest {
     }
 
     @Test
-    void writeSyncsTheContentBeforeTheName() throws IOException {
+    void durableWriteSyncsTheFileBeforeItsDirectory() throws IOException {
         Path file = directory("node").resolve("state");
         Files.writeString(file, "old");
         DurableFiles.write(file, "new");
@@ -53,7 +53,7 @@ class DurableFilesTest {
     }
 
     @Test
-    void deleteSyncsTheParent() throws IOException {
+    void deleteSyncsTheParentDirectory() throws IOException {
         Path file = Files.createFile(directory("node").resolve("marker"));
         DurableFiles.delete(file);
         assertFalse(Files.exists(file));

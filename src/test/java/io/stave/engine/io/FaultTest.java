@@ -58,7 +58,7 @@ class FaultTest {
     }
 
     @Test
-    void lateFailureStillTakesEffect() throws IOException {
+    void faultInjectedAfterAnOperationLeavesItApplied() throws IOException {
         WritableFile file = named("a");
         write(file, "A", 0);
         disk.failAt(1, Fault.EIO_LATE);
@@ -73,7 +73,7 @@ class FaultTest {
     }
 
     @Test
-    void earlyFailureHasNoEffect() throws IOException {
+    void faultInjectedBeforeAnOperationPreventsIt() throws IOException {
         WritableFile file = named("a");
         disk.failFrom(1, Fault.EIO);
         assertThrows(IOException.class, () -> write(file, "A", 0));
@@ -94,7 +94,7 @@ class FaultTest {
     }
 
     @Test
-    void readsCanFail() throws IOException {
+    void faultsCanBeInjectedIntoReads() throws IOException {
         named("a").close();
         ReadableFile file = disk.open("a");
         disk.failFrom(1, Fault.EIO);
@@ -105,7 +105,7 @@ class FaultTest {
     }
 
     @Test
-    void fullDiskWritesHalfTheBytes() throws IOException {
+    void injectedDiskFullFaultWritesHalfTheBytes() throws IOException {
         WritableFile file = named("a");
         disk.failAt(1, Fault.ENOSPC);
         NoSpaceException full = assertThrows(NoSpaceException.class, () -> write(file, "ABCD", 0));
@@ -117,7 +117,7 @@ class FaultTest {
     }
 
     @Test
-    void shortWriteWritesAPrefix() throws IOException {
+    void injectedShortWriteWritesOnlyAPrefix() throws IOException {
         WritableFile file = named("a");
         disk.failAt(2, Fault.shortWrite(3));
         write(file, "0123", 0);
@@ -127,7 +127,7 @@ class FaultTest {
     }
 
     @Test
-    void nthCallFailsOnceOrPermanently() throws IOException {
+    void faultCanBeInjectedAtOrFromTheNthCall() throws IOException {
         disk.failAt(3, Fault.EIO.on(Fault.Call.EXISTS));
         disk.exists("a");
         disk.list(); // another call: not counted
@@ -144,7 +144,7 @@ class FaultTest {
     }
 
     @Test
-    void capacityIsEnforced() throws IOException {
+    void simulatedDiskEnforcesItsCapacity() throws IOException {
         disk.capacity(10);
         WritableFile file = named("a");
         write(file, "012345", 0);

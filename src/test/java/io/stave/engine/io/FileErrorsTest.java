@@ -23,7 +23,7 @@ class FileErrorsTest {
     Path directory;
 
     @Test
-    void reasonIsAddedIfTheExceptionHasNone() {
+    void errorMessageGetsAReasonIfTheExceptionHasNone() {
         assertEquals("a: no such file or directory", FileErrors.describe(new NoSuchFileException("a")));
         assertEquals("a: not a directory", FileErrors.describe(new NotDirectoryException("a")));
         assertEquals("a: file already exists", FileErrors.describe(new FileAlreadyExistsException("a")));
@@ -34,7 +34,7 @@ class FileErrorsTest {
     }
 
     @Test
-    void deniedAccessNamesOwnerPermissionsAndUser() throws IOException {
+    void accessDeniedErrorNamesOwnerPermissionsAndUser() throws IOException {
         Path file = Files.createFile(directory.resolve("LOCK"));
         String owner = Files.getOwner(file).getName();
         String message = FileErrors.describe(new AccessDeniedException(file.toString()));
@@ -43,14 +43,14 @@ class FileErrorsTest {
     }
 
     @Test
-    void deniedCreationNamesTheDirectory() {
+    void accessDeniedErrorOnCreateNamesTheDirectory() {
         String message = FileErrors.describe(
                 new AccessDeniedException(directory.resolve("missing").toString()));
         assertTrue(message.contains("permission denied. " + directory + " belongs to "), message);
     }
 
     @Test
-    void namedKeepsTheTypeAndReplacesTheProcPath() {
+    void errorShowsRealPathInsteadOfProcPathAndKeepsItsType() {
         Path file = Path.of("data/LOCK");
         IOException named = FileErrors.named(file, new NoSuchFileException("/proc/self/fd/7/LOCK"));
         assertInstanceOf(NoSuchFileException.class, named);

@@ -17,7 +17,7 @@ class FileWindowProperties {
     private static final int MEBI = 1024 * 1024;
 
     @Property(tries = 100)
-    void anyLoadedRangeMatchesTheFile(
+    void bufferedRangeAlwaysMatchesTheFile(
             @ForAll @IntRange(max = 3 * MEBI) int length,
             @ForAll @IntRange(max = 3 * MEBI) int limit,
             @ForAll Random random)
@@ -57,7 +57,7 @@ class FileWindowProperties {
     }
 
     @Example
-    void reusedWindowHoldsNoDataOfThePreviousFile() throws IOException {
+    void reusedReadBufferHoldsNoDataOfThePreviousFile() throws IOException {
         FileWindow window = new FileWindow();
         window.open(new BytesFile("f", new byte[] {1, 2, 3}), 3);
         assertTrue(window.load(0, 3));

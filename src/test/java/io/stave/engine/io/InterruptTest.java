@@ -93,7 +93,7 @@ class InterruptTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> callsSucceedAndKeepTheInterruptFlag() {
+    Stream<DynamicTest> fileOperationsSucceedOnInterruptedThreadAndKeepTheFlag() {
         return Stream.of("real", "simulated").flatMap(kind -> calls().entrySet().stream()
                 .map(call -> DynamicTest.dynamicTest(kind + ": " + call.getKey(), () -> {
                     Path own = path.resolve(kind + call.getKey().hashCode());

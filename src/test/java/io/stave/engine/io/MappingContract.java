@@ -102,7 +102,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void mappingOutlivesFileNameAndDirectory() throws IOException {
+    void mappingStaysReadableAfterUnlinkAndDirectoryClose() throws IOException {
         Mapping mapping = mapOf("0123456789");
         Mapping memory = directory.allocate(100);
         directory.delete("a");
@@ -130,7 +130,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void lentSliceIsReadOnlyBigEndianAndBounded() throws IOException {
+    void borrowedSliceIsReadOnlyBigEndianAndBounded() throws IOException {
         Mapping mapping = mapOf("0123456789");
         ByteBuffer lent = mapping.lend(2, 5);
         assertEquals(ByteOrder.BIG_ENDIAN, lent.order());
@@ -156,7 +156,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void releaseWaitsForAllLentSlices() throws IOException {
+    void unmapIsDeferredUntilAllBorrowedSlicesAreReturned() throws IOException {
         Mapping mapping = mapOf("0123456789");
         ByteBuffer one = mapping.lend(0, 5);
         ByteBuffer two = mapping.lend(5, 5);
@@ -173,7 +173,7 @@ abstract class MappingContract {
     }
 
     @Test
-    void releaseTakesEffectIfNoSliceIsLent() throws IOException {
+    void unmapIsImmediateIfNoSliceIsBorrowed() throws IOException {
         Mapping mapping = mapOf("0123456789");
         mapping.lend(0, 1);
         mapping.endLoan();

@@ -60,7 +60,7 @@ class MemoryPoolTest {
     }
 
     @Test
-    void storesShareOneBudget() {
+    void storesShareOneMemoryBudget() {
         List<MemoryPool> stores = new ArrayList<>();
         for (int i = 0; i < 40; i++) {
             MemoryPool store = new MemoryPool(sharedBytes);
@@ -101,7 +101,7 @@ class MemoryPoolTest {
     }
 
     @Test
-    void spareMemoryIsBounded() {
+    void pooledIdleMemoryIsBounded() {
         List<Mapping> all = new ArrayList<>();
         for (int i = 0; i < 30; i++) {
             all.add(lend(MIB, MIB));
@@ -111,7 +111,7 @@ class MemoryPoolTest {
     }
 
     @Test
-    void lentRegionIsFreedAndDoubleReleaseCountsOnce() {
+    void borrowedRegionIsNotPooledAndDoubleReleasePoolsOnce() {
         Mapping lent = lend(MIB, MIB);
         assertEquals(10, lent.lend(5, 10).remaining());
         lent.release();
@@ -124,7 +124,7 @@ class MemoryPoolTest {
     }
 
     @Test
-    void closeFreesSpareAndLaterReleasedRegions() {
+    void closeFreesPooledRegionsAndThoseReleasedLater() {
         Mapping early = lend(MIB, MIB);
         Mapping late = lend(MIB, MIB);
         early.release();

@@ -29,7 +29,7 @@ class NoSpaceExceptionTest {
     }
 
     @Test
-    void localisedMessageIsLearnedFromDevFull() throws IOException {
+    void localisedDiskFullMessageIsReadFromDevFull() throws IOException {
         Path full = Path.of("/dev/full");
         assumeTrue(Files.exists(full), "there is no " + full);
         try (PositionalChannel channel = PositionalChannel.open(full, StandardOpenOption.WRITE)) {

@@ -47,7 +47,7 @@ class PageCacheTest {
     }
 
     @Test
-    void exactBlockIsOneCallAndLongerWritesAreSplit() throws IOException {
+    void alignedBlockTakesOneWriteCallAndLongerWritesAreSplit() throws IOException {
         assertEquals(List.of(2048 * KIB), calls(2048 * KIB, 0));
         assertEquals(List.of(2048 * KIB), calls(2048 * KIB, 4096 * KIB));
         assertEquals(Collections.nCopies(64, 64 * KIB), calls(4096 * KIB, 0));

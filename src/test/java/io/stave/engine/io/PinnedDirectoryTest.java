@@ -67,7 +67,7 @@ class PinnedDirectoryTest {
     }
 
     @Test
-    void interruptedThreadAlsoPinsTheDirectory() throws IOException {
+    void directoryOpenedByInterruptedThreadIsFollowedWhenMoved() throws IOException {
         assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "there is no /proc/self/fd");
         Thread.currentThread().interrupt();
         try (StoreDirectory directory = RealDirectory.open(path)) {
@@ -79,7 +79,7 @@ class PinnedDirectoryTest {
     }
 
     @Test
-    void retargetedSymlinkHasNoEffect() throws IOException {
+    void retargetingASymlinkDoesNotRedirectAnOpenDirectory() throws IOException {
         assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "there is no /proc/self/fd");
         Path link = Files.createSymbolicLink(root.resolve("current"), path);
         try (StoreDirectory directory = RealDirectory.open(link)) {

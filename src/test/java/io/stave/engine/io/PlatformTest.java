@@ -31,7 +31,7 @@ class PlatformTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"this", "newest"})
-    void everyCallWorksWithoutFlagsAndWithoutAWarning(String which) throws Exception {
+    void platformCallsNeedNoJvmFlagsAndPrintNoWarning(String which) throws Exception {
         ChildJvm.Outcome outcome = ChildJvm.run(java(which), List.of(), "every-call", path.toString());
         assertEquals("", outcome.err());
         assertEquals(0, outcome.exit());
@@ -40,7 +40,7 @@ class PlatformTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"this", "newest"})
-    void memoryIsNotCappedByTheHeap(String which) throws Exception {
+    void offHeapMemoryIsNotLimitedByHeapSize(String which) throws Exception {
         ChildJvm.Outcome outcome = ChildJvm.run(java(which), List.of("-Xmx32m"), "memory", path.toString(), "128");
         assertEquals("", outcome.err());
         assertEquals(0, outcome.exit());
@@ -50,7 +50,7 @@ class PlatformTest {
     /** A write to a mapping does not report failure. */
     @ParameterizedTest
     @ValueSource(strings = {"this", "newest"})
-    void mappedWriteFallsBackToWriteIfSpaceIsLost(String which) throws Exception {
+    void mmapWriteFallsBackToWriteCallIfFileSpaceIsLost(String which) throws Exception {
         ChildJvm.Outcome outcome = ChildJvm.run(java(which), List.of(), "lost-room", path.toString());
         assertEquals("", outcome.err());
         assertEquals(0, outcome.exit());

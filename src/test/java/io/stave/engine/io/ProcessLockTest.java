@@ -79,7 +79,7 @@ class ProcessLockTest {
     }
 
     @Test
-    void failedAttemptsInThisProcessKeepTheLock() throws Exception {
+    void failedLockAttemptsInSameProcessDoNotReleaseTheLock() throws Exception {
         Path link = Files.createTempDirectory("link").resolve("store");
         Files.createSymbolicLink(link, path);
         try (StoreDirectory directory = RealDirectory.open(path);
@@ -100,7 +100,7 @@ class ProcessLockTest {
 
     /** Closing any descriptor of the file drops the lock, so there must be only one. */
     @Test
-    void repeatedAttemptsOpenTheLockFileOnce() throws IOException {
+    void repeatedLockAttemptsOpenTheLockFileOnce() throws IOException {
         assumeTrue(Files.isDirectory(DESCRIPTORS), "there is no " + DESCRIPTORS);
         try (StoreDirectory directory = RealDirectory.open(path)) {
             Closeable stale = directory.tryLock("LOCK");
@@ -213,7 +213,7 @@ class ProcessLockTest {
 
     /** Loads another copy of the library, as a second web application in the same JVM would. */
     @Test
-    void attemptsFromAnotherClassLoaderKeepTheLock() throws Exception {
+    void lockAttemptsFromAnotherClassLoaderDoNotReleaseTheLock() throws Exception {
         URL[] classes = {Path.of(ClassPaths.of(RealDirectory.class)).toUri().toURL()};
         try (URLClassLoader loader = new URLClassLoader(classes, ClassLoader.getPlatformClassLoader());
                 StoreDirectory directory = RealDirectory.open(path)) {

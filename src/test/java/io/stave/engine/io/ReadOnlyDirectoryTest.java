@@ -31,7 +31,7 @@ class ReadOnlyDirectoryTest {
     }
 
     @Test
-    void filesAreReadAndMapped() throws IOException {
+    void readOnlyDirectoryReadsAndMapsFiles() throws IOException {
         try (StoreDirectory directory = ReadOnlyDirectory.open(path)) {
             assertEquals(List.of("file"), directory.list());
             assertTrue(directory.exists("file"));
@@ -43,7 +43,7 @@ class ReadOnlyDirectoryTest {
     }
 
     @Test
-    void modificationsAreRejected() throws IOException {
+    void readOnlyDirectoryRejectsModifications() throws IOException {
         try (StoreDirectory directory = ReadOnlyDirectory.open(path)) {
             for (Executable change : List.<Executable>of(
                     () -> directory.create("other"),
@@ -60,7 +60,7 @@ class ReadOnlyDirectoryTest {
     }
 
     @Test
-    void memoryIsAllocatedOutsideTheDirectory() throws IOException {
+    void allocatingMemoryDoesNotModifyAReadOnlyDirectory() throws IOException {
         Files.createFile(path.resolve("memory-1-1.tmp")); // only a writer may delete its leftovers
         Object before = Files.getLastModifiedTime(path);
         try (StoreDirectory directory = ReadOnlyDirectory.open(path)) {
@@ -84,7 +84,7 @@ class ReadOnlyDirectoryTest {
     }
 
     @Test
-    void directoryMustExist() {
+    void readOnlyOpenFailsIfDirectoryIsMissing() {
         Path none = path.resolve("none");
         assertThrows(NoSuchFileException.class, () -> ReadOnlyDirectory.open(none));
         assertFalse(Files.exists(none));

@@ -43,7 +43,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void nonDirectoryIsRejected() throws IOException {
+    void openRejectsPathThatIsNotADirectory() throws IOException {
         Path file = Files.createFile(path.resolve("file"));
         assertThrows(NotDirectoryException.class, () -> RealDirectory.open(file));
         assertThrows(NoSuchFileException.class, () -> RealDirectory.open(path.resolve("missing")));
@@ -118,7 +118,7 @@ class RealDirectoryTest {
 
     /** Otherwise a later disk failure would take down the keydir, since file-backed pages become unreadable. */
     @Test
-    void allocatedPagesArePrivateFromTheStart() throws IOException {
+    void allocatedPagesAreAnonymousRatherThanFileBacked() throws IOException {
         Path smaps = Path.of("/proc/self/smaps");
         assumeTrue(Files.exists(smaps), "there is no " + smaps);
         try (StoreDirectory directory = RealDirectory.open(path)) {
@@ -138,7 +138,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void allocateWorksIfDirectoryRejectsFiles() throws IOException {
+    void memoryCanBeAllocatedEvenIfDirectoryIsGone() throws IOException {
         Path gone = path.resolve("gone");
         try (StoreDirectory directory = RealDirectory.create(gone)) {
             Files.delete(gone);
@@ -149,7 +149,7 @@ class RealDirectoryTest {
     }
 
     @Test
-    void tmpfsMemoryIsFilledUpFront() throws IOException {
+    void tmpfsBackedMemoryIsPreallocated() throws IOException {
         Path shm = Path.of("/dev/shm");
         assumeTrue(Files.isWritable(shm), "there is no " + shm);
         assumeTrue(Files.getFileStore(shm).type().equals("tmpfs"), shm + " is no tmpfs");

@@ -66,7 +66,7 @@ class RealForceTest {
     }
 
     @Test
-    void forceNamesSyncsTheDirectory() throws IOException {
+    void directorySyncIssuesFsyncOnTheDirectory() throws IOException {
         assumeNamesCanBeForced();
         try (StoreDirectory directory = RealDirectory.open(path)) {
             directory.forceNames();
@@ -110,7 +110,7 @@ class RealForceTest {
     }
 
     @Test
-    void failedFileFsyncIsFinalAndNamesTheFile() throws IOException {
+    void failedFileFsyncIsPermanentAndErrorNamesTheFile() throws IOException {
         try (StoreDirectory directory = RealDirectory.open(path);
                 WritableFile file = directory.create("a")) {
             assertFails(real.resolve("a"), file::force);
@@ -119,7 +119,7 @@ class RealForceTest {
     }
 
     @Test
-    void failedTruncateFsyncIsFinalAndNamesTheFile() throws IOException {
+    void failedFsyncAfterTruncateIsPermanentAndErrorNamesTheFile() throws IOException {
         Files.write(real.resolve("a"), new byte[100]);
         try (StoreDirectory directory = RealDirectory.open(path)) {
             assertFails(real.resolve("a"), () -> directory.truncate("a", 10));
@@ -128,7 +128,7 @@ class RealForceTest {
     }
 
     @Test
-    void failedDirectoryFsyncIsFinalAndNamesIt() throws IOException {
+    void failedDirectoryFsyncIsPermanentAndErrorNamesIt() throws IOException {
         assumeNamesCanBeForced();
         try (StoreDirectory directory = RealDirectory.open(path)) {
             assertFails(real, directory::forceNames);

@@ -59,7 +59,7 @@ class ReplayTest {
     }
 
     @Test
-    void replayAgreesWithTheDirectoryAtEveryPoint() throws IOException {
+    void replayedOperationLogMatchesTheDiskAtEveryPoint() throws IOException {
         SplittableRandom random = new SplittableRandom(7);
         List<WritableFile> open = new ArrayList<>();
         List<List<TreeMap<String, Integer>>> expected = new ArrayList<>();
@@ -99,7 +99,7 @@ class ReplayTest {
     }
 
     @Test
-    void postCrashDirectoryHasItsOwnHistory() throws IOException {
+    void postCrashDirectoryHasItsOwnOperationLog() throws IOException {
         try (WritableFile file = disk.create("a")) {
             file.write(ByteBuffer.wrap(new byte[] {1, 2}), 0);
         }
@@ -119,7 +119,7 @@ class ReplayTest {
     }
 
     @Test
-    void historyMustBeEnabledBeforeTheFirstOperation() throws IOException {
+    void operationLogMustBeEnabledBeforeTheFirstOperation() throws IOException {
         SimulatedDirectory other = new SimulatedDirectory();
         assertThrows(IllegalStateException.class, other::replay);
         other.create("a").close();
@@ -127,7 +127,7 @@ class ReplayTest {
     }
 
     @Test
-    void fewOperationsAreEnumeratedInEverySubset() throws IOException {
+    void crashStatesCoverEverySubsetOfFewOperations() throws IOException {
         try (WritableFile file = disk.create("a")) {
             file.write(ByteBuffer.wrap(new byte[1025]), 0);
         }
@@ -151,7 +151,7 @@ class ReplayTest {
     }
 
     @Test
-    void manyOperationsAreEnumeratedOneByOne() throws IOException {
+    void crashStateCountIsLinearForManyOperations() throws IOException {
         for (int i = 0; i < 12; i++) {
             disk.create("f" + i).close();
         }

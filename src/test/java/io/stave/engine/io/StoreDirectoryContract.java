@@ -101,7 +101,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void renameReplacesTheTarget() throws IOException {
+    void renameReplacesAnExistingTargetFile() throws IOException {
         create(directory, "new", "new".getBytes(UTF_8));
         create(directory, "old", "old".getBytes(UTF_8));
         directory.rename("new", "old");
@@ -187,7 +187,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void laterWriteOverwrites() throws IOException {
+    void laterWriteOverwritesEarlierBytes() throws IOException {
         try (WritableFile file = directory.create("a")) {
             file.write(ByteBuffer.wrap("aaaaaa".getBytes(UTF_8)), 0);
             file.write(ByteBuffer.wrap("bb".getBytes(UTF_8)), 2);
@@ -233,7 +233,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void readStopsAtTheEnd() throws IOException {
+    void readStopsAtEndOfFile() throws IOException {
         create(directory, "a", "0123456789".getBytes(UTF_8));
         try (ReadableFile file = directory.open("a")) {
             assertEquals("a", file.name());
@@ -250,7 +250,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void gapsReadAsZeros() throws IOException {
+    void fileHolesReadAsZeros() throws IOException {
         try (WritableFile file = directory.create("a")) {
             file.write(ByteBuffer.wrap(new byte[] {1}), 5000);
         }
@@ -260,7 +260,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void extendingAddsZerosAndNeverShrinks() throws IOException {
+    void extendingAFileAddsZerosAndNeverShrinksIt() throws IOException {
         try (WritableFile file = directory.create("a")) {
             file.write(ByteBuffer.wrap(new byte[] {7, 8}), 0);
             file.extend(1);
@@ -277,7 +277,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void truncatedBytesAreGone() throws IOException {
+    void truncateDiscardsBytesBeyondTheNewLength() throws IOException {
         create(directory, "a", "0123456789".getBytes(UTF_8));
         directory.truncate("a", 4);
         assertEquals("0123", new String(content(directory, "a"), UTF_8));
@@ -304,7 +304,7 @@ abstract class StoreDirectoryContract {
     // ---- closing
 
     @Test
-    void closedFilesRejectCallsAndNameThemselves() throws IOException {
+    void closedFileRejectsCallsWithItsNameInTheError() throws IOException {
         WritableFile writer = directory.create("closed-file");
         ReadableFile reader = directory.open("closed-file");
         for (int i = 0; i < 2; i++) {
@@ -345,7 +345,7 @@ abstract class StoreDirectoryContract {
     }
 
     @Test
-    void reportsUsableAndTotalSpace() throws IOException {
+    void directoryReportsUsableAndTotalSpace() throws IOException {
         assertTrue(directory.usableBytes() > 0);
         assertTrue(directory.totalBytes() >= directory.usableBytes());
         assertNotNull(directory.path());

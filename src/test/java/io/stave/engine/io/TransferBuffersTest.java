@@ -34,7 +34,7 @@ class TransferBuffersTest {
     }
 
     @Test
-    void exhaustedPoolOverflowsToTheHeapWithoutWaiting() {
+    void exhaustedBufferPoolFallsBackToHeapWithoutWaiting() {
         ByteBuffer first = pool.acquire();
         assertTrue(pool.acquire().isDirect());
         ByteBuffer overflow = pool.acquire();
@@ -47,7 +47,7 @@ class TransferBuffersTest {
     }
 
     @Test
-    void waitsForABufferIfDirectMemoryIsExhausted() throws Exception {
+    void acquireWaitsForABufferIfDirectMemoryIsExhausted() throws Exception {
         available.set(1);
         ByteBuffer only = pool.acquire();
         Background<ByteBuffer> waiter = Background.run(() -> {

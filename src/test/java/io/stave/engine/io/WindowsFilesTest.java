@@ -24,7 +24,7 @@ class WindowsFilesTest {
     Path path;
 
     @Test
-    void deleteAlsoRemovesLeftoversOfEarlierProcesses() throws IOException {
+    void deleteAlsoRemovesTempFilesLeftByEarlierProcesses() throws IOException {
         Files.createFile(path.resolve("deleted-1.tmp"));
         Path other = Files.createFile(path.resolve("other.tmp"));
         Path file = Files.createFile(path.resolve("file"));
@@ -67,7 +67,7 @@ class WindowsFilesTest {
     }
 
     @Test
-    void lentCopyOutlivesTheMapping() throws IOException {
+    void borrowedCopyStaysReadableAfterUnmap() throws IOException {
         try (FileChannel file = FileChannel.open(Files.write(path.resolve("file"), new byte[] {1, 2, 3}))) {
             Mapping mapping = new CopyingMapping(Mapper.BEST.map(file, MapMode.READ_ONLY, 0, 3));
             ByteBuffer lent = mapping.lend(1, 2);

@@ -41,7 +41,7 @@ class WindowsRulesTest {
     }
 
     @Test
-    void manifestHeldTooLongFailsOnlyOneOperation() throws IOException {
+    void manifestHeldOpenByAnotherProcessFailsOnlyOneWrite() throws IOException {
         try (Stave store = open()) {
             ReadableFile scanner = disk.open(ManifestFile.NAME);
             StoreIOException failure = assertThrows(StoreIOException.class, () -> store.put(KEY, VALUE));
@@ -56,7 +56,7 @@ class WindowsRulesTest {
     }
 
     @Test
-    void retrySucceedsAfterCloseAndKeepsInterruptFlag() throws IOException {
+    void renameIsRetriedUntilFileIsClosedAndKeepsInterruptFlag() throws IOException {
         disk.create("old").close();
         disk.create("new").close();
         ReadableFile scanner = disk.open("old");

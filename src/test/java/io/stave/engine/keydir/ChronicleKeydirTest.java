@@ -56,7 +56,7 @@ class ChronicleKeydirTest {
 
     /** Maps are sized for an average key length, but much longer and shorter keys must fit too. */
     @Test
-    void keysOfEveryLengthFit() {
+    void keydirAcceptsKeysOfEveryLength() {
         int[] lengths = {1, 65_535, 7, 300, 65_535, 16, 20_000, 1, 4_000};
         for (int i = 0; i < 90; i++) {
             keydir.put(0, i, key(i, lengths[i % lengths.length]), i, i, 1, 0, location);
@@ -82,7 +82,7 @@ class ChronicleKeydirTest {
 
     /** A reader may still be in an outgrown map until the owner declares it safe to free. */
     @Test
-    void outgrownMapsAreFreedByTheirOwnerOnly() {
+    void oldMapsAreNotFreedAfterResizeUntilReclaimed() {
         for (int i = 0; i < 5_000; i++) {
             keydir.put(0, i, new Fingerprints.Key(0, i), i, i, 1, 0, location);
         }
@@ -98,7 +98,7 @@ class ChronicleKeydirTest {
 
     /** Growth copies one part of the keydir, and must not block that part's readers (I11). */
     @Test
-    void readsContinueWhileAPartIsCopied() throws InterruptedException {
+    void readsContinueWhileTheKeydirResizes() throws InterruptedException {
         int keys = 200_000;
         for (int i = 0; i < keys; i++) {
             keydir.put(0, i, new Fingerprints.Key(0, i), i, i, 1, 0, location);
@@ -147,7 +147,7 @@ class ChronicleKeydirTest {
     }
 
     @Test
-    void interruptedThreadReadsAndWrites() {
+    void keydirWorksOnAnInterruptedThread() {
         Thread.currentThread().interrupt();
         keydir.put(0, 1, key(1, 10), 5, 1, 1, 0, location);
         assertTrue(keydir.find(0, 1, key(1, 10), location));

@@ -16,7 +16,7 @@ class CompactFillerTest {
     private final Location location = new Location();
 
     @Test
-    void laterPutSupersedesAnEarlierOne() {
+    void keydirLoadKeepsTheNewerOfTwoPuts() {
         assertFalse(offer(1, 5, false, 10));
         assertTrue(offer(1, 6, false, 11));
         assertEquals(10, superseded.segment);
@@ -25,7 +25,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void olderPutOfferedLaterIsSuperseded() {
+    void keydirLoadKeepsNewerPutEvenIfOlderArrivesLast() {
         offer(1, 6, false, 11);
         assertTrue(offer(1, 5, false, 10));
         assertEquals(10, superseded.segment);
@@ -46,7 +46,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void putAfterTombstoneIsLiveAndSupersedesNothing() {
+    void putAfterTombstoneIsLiveAndMarksNoRecordDead() {
         assertFalse(offer(1, 5, true, 10));
         assertFalse(offer(1, 6, false, 11));
         CompactKeydir keydir = filler.finish();
@@ -55,7 +55,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void copyInTheLaterSegmentWins() {
+    void keydirLoadPrefersDuplicateInTheLaterSegment() {
         offer(1, 5, false, 10);
         assertTrue(offer(1, 5, false, 11));
         assertEquals(10, superseded.segment);
@@ -67,7 +67,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void sequencesAndTombstonesCostNothingAfterFinish() {
+    void finishedLoadFreesMemoryOfSequencesAndTombstones() {
         CompactFeed feed = filler.feed(lost -> {});
         for (int i = 0; i < 300_000; i++) {
             feed.offer(Fingerprints.mix(i), i, i, i % 3 == 0, 1, i, 1, 0);
@@ -85,7 +85,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void tableOfMostlyTombstonesShrinks() {
+    void keydirShrinksAfterLoadingMostlyTombstones() {
         CompactFeed feed = filler.feed(lost -> {});
         for (int i = 0; i < 300_000; i++) {
             feed.offer(Fingerprints.mix(i), i, i, i % 100 != 0, 1, i, 1, 0);
@@ -98,7 +98,7 @@ class CompactFillerTest {
 
     /** After loading, the keydir must use no more memory than if it had grown incrementally. */
     @Test
-    void memoryFromOverestimateIsReleased() {
+    void excessMemoryIsReleasedIfKeyCountWasOverestimated() {
         filler.expect(1_000_000);
         CompactFeed feed = filler.feed(lost -> {});
         for (int i = 0; i < 300_000; i++) {
@@ -113,7 +113,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void accurateEstimateAvoidsResizing() {
+    void accurateKeyCountEstimateAvoidsResizing() {
         filler.expect(300_000);
         memory.refuseAfter(2 * 256); // a table and its sequences for each stripe, and never another
         CompactFeed feed = filler.feed(lost -> {});
@@ -126,7 +126,7 @@ class CompactFillerTest {
     }
 
     @Test
-    void finishedFillerRejectsEveryCall() {
+    void finishedKeydirLoaderRejectsEveryCall() {
         offer(1, 5, false, 10);
         filler.finish();
         assertThrows(IllegalStateException.class, () -> offer(1, 6, false, 11));

@@ -41,7 +41,7 @@ class CompactKeydirTest {
 
     /** Later lookups must not reach the old table, since reclamation does not wait for them. */
     @Test
-    void tableIsRetiredOnlyAfterItsSuccessorIsVisible() {
+    void oldHashTableIsFreedOnlyAfterNewOneIsPublished() {
         int[] keys = new int[1];
         int[] retired = new int[1];
         CompactKeydir[] looked = new CompactKeydir[1];
@@ -75,7 +75,7 @@ class CompactKeydirTest {
     }
 
     @Test
-    void everyTableIsReleased() {
+    void keydirReleasesEveryHashTable() {
         SplittableRandom random = new SplittableRandom(2);
         for (int i = 0; i < 300_000; i++) {
             keydir.put(random.nextLong(), random.nextInt(), i, i, 1, 0, location);

@@ -62,7 +62,7 @@ class ConcurrentKeydirTest {
      */
     @ParameterizedTest
     @ValueSource(strings = {"even", "one stripe", "same high", "first home", "last home", "one run"})
-    void presentKeyIsNeverMissedTornOrStale(String name) throws Exception {
+    void concurrentLookupIsNeverMissingTornOrStale(String name) throws Exception {
         Family family = Fingerprints.family(name, 0x5eed_0000_0000_0043L);
         int keys = "even".equals(name) || "one stripe".equals(name) ? KEYS : KEYS / 8;
         int every = keys / STABLE;
@@ -184,7 +184,7 @@ class ConcurrentKeydirTest {
      * end.
      */
     @Test
-    void everyLocationPutIsReplacedOrRemovedExactlyOnce() throws Exception {
+    void eachEntryIsReplacedOrRemovedExactlyOnceUnderConcurrency() throws Exception {
         int threads = 4;
         int puts = 200_000;
         List<Future<BitSet>> seen = new ArrayList<>();

@@ -41,7 +41,7 @@ class KeyDirectoryProperties {
     }
 
     @Property(tries = 400)
-    void anySequenceOfCallsAgreesWithAMap(
+    void keydirBehavesLikeAMapForAnySequenceOfCalls(
             @ForAll("families") Family family, @ForAll("universes") int universe, @ForAll long seed) {
         HeapMemory memory = new HeapMemory();
         KeyDirectory keydir = ChosenKeydir.empty(memory);

@@ -42,7 +42,7 @@ class KeyHashTest {
     private static final String VECTOR_63 = "5150d1772f50834a503e069a973fbd7c";
 
     @Test
-    void fingerprintIsTheFirst96BitsOfTheReferenceVectors() {
+    void fingerprintMatchesFirst96BitsOfReferenceVectors() {
         for (int length = 0; length < VECTORS.length; length++) {
             assertFingerprint(VECTORS[length], length);
         }

@@ -43,7 +43,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void locationIsUntouchedIfKeyIsAbsent() {
+    void lookupOfAbsentKeyLeavesOutputParameterUnchanged() {
         location.segment = 77;
         assertFalse(find(1, 2, location));
         assertFalse(put(1, 2, 3, 4, 5, 6, location));
@@ -146,7 +146,7 @@ class KeydirContractTest {
     }
 
     @Test
-    void touchChangesNothing() {
+    void prefetchDoesNotModifyTheKeydir() {
         SplittableRandom random = new SplittableRandom(1);
         for (int i = 0; i < 100_000; i++) {
             long high = random.nextLong();

@@ -53,7 +53,7 @@ class KeydirFillerProperties {
     }
 
     @Property(tries = 300)
-    void highestSequenceWinsForAnyOrderAndThreadCount(
+    void keydirLoadKeepsHighestSequenceForAnyOrderAndThreadCount(
             @ForAll("families") Family family,
             @ForAll("universes") int universe,
             @ForAll @IntRange(min = 1, max = 4) int threads,

@@ -33,7 +33,7 @@ class TableSizingTest {
     }
 
     @Test
-    void slotsForReturnsTheSmallestFittingTable() {
+    void slotCountIsTheSmallestThatFitsTheKeys() {
         assertEquals(8, TableSizing.slotsFor(0));
         assertEquals(8, TableSizing.slotsFor(8));
         assertEquals(16, TableSizing.slotsFor(9));

@@ -75,7 +75,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void grownBufferIsReusedButNotKeptAlive() {
+    void grownWriteGroupBufferIsReusedButCanBeCollected() {
         group.reserve(500_000, 1);
         ByteBuffer grown = group.buffer();
         group = group.emptied();
@@ -101,7 +101,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void findsTheNewestRecordOfAKey() {
+    void writeGroupLookupFindsTheNewestRecordOfAKey() {
         add(put(7), 1);
         add(put(8), 2);
         add(delete(7), 3);
@@ -121,7 +121,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void findsEveryKeyWhileItGrows() {
+    void writeGroupLookupFindsEveryKeyAsTheGroupGrows() {
         for (int i = 0; i < 3000; i++) {
             // Every third key falls into the same bucket, and keys repeat in pairs.
             add(put((i / 2) * (i % 3 == 0 ? 1L << 20 : 1)), i + 1);
@@ -144,7 +144,7 @@ class GroupRecordsTest {
 
     /** Its buffer starts small and is copied when it grows. */
     @Test
-    void keepsItsRecordsWhileItsBufferGrows() {
+    void writeGroupKeepsItsRecordsWhenItsBufferGrows() {
         for (int i = 0; hasRoom(group, 8, 1000, NO_LIMIT); i++) {
             byte[] value = new byte[1000];
             java.util.Arrays.fill(value, (byte) i);
@@ -162,7 +162,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void emptiedGroupHasNoRecords() {
+    void clearedWriteGroupHasNoRecords() {
         for (int i = 0; i < 100; i++) {
             add(put(i), i + 1);
         }
@@ -177,7 +177,7 @@ class GroupRecordsTest {
 
     /** A failed write can leave the buffer's limit anywhere. */
     @Test
-    void isReusableRegardlessOfBufferPosition() {
+    void writeGroupIsReusableRegardlessOfBufferPosition() {
         add(put(1), 1);
         group.buffer().limit(group.end()).position(3);
         group = group.emptied();
@@ -191,7 +191,7 @@ class GroupRecordsTest {
      * group.
      */
     @Test
-    void recordsAreReadableWhileTheLeaderSealsThem() throws Exception {
+    void groupRecordsStayReadableWhileLeaderWritesChecksums() throws Exception {
         for (int i = 0; i < 50; i++) {
             add(put(i), i + 1);
         }
@@ -213,7 +213,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void acceptsRecordsUpToTheLimit() {
+    void writeGroupAcceptsRecordsUpToItsSizeLimit() {
         int record = RecordFormat.length(8, 3, false);
         int limit = GroupRecords.FIRST + 3 * record;
         for (int i = 0; i < 3; i++) {
@@ -226,14 +226,14 @@ class GroupRecordsTest {
     }
 
     @Test
-    void firstRecordMayBeLongerThanTheLimit() {
+    void firstRecordMayExceedTheWriteGroupSizeLimit() {
         assertTrue(hasRoom(group, 8, 10_000, 4032));
         add(put(1, 0, value(10_000), Durability.SYNC), 1);
         assertFalse(hasRoom(group, 1, 0, 4032));
     }
 
     @Test
-    void fitsAnyFirstRecordThatIsNotLarge() {
+    void emptyWriteGroupAcceptsAMaximumSizeRecord() {
         assertTrue(hasRoom(group, Stave.MAX_KEY_LENGTH, WriteRequest.LARGE, NO_LIMIT));
         byte[] longest = new byte[Stave.MAX_KEY_LENGTH];
         ByteBuffer largest = value(Stave.MAX_VALUE_LENGTH);
@@ -268,7 +268,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void countsPutsAndDeletes() {
+    void writeGroupCountsPutsAndDeletes() {
         add(delete(1), 1);
         assertEquals(0, group.puts());
         add(put(2), 2);
@@ -283,7 +283,7 @@ class GroupRecordsTest {
 
     /** The scanner relies on a continuation flag in every record of a batch but the last. */
     @Test
-    void batchIsMarkedInItsRecords() {
+    void allBatchRecordsButTheLastHaveTheContinuationFlag() {
         add(put(1), 5);
         addBatch(List.of(put(2), delete(3), put(4)), 6);
         add(put(5), 9);
@@ -300,14 +300,14 @@ class GroupRecordsTest {
     }
 
     @Test
-    void batchOfOneIsAPlainWrite() {
+    void singleRecordBatchIsEncodedAsAPlainWrite() {
         addBatch(List.of(put(2)), 6);
         assertFalse(group.hasBatch());
         assertEquals(0, flags(0));
     }
 
     @Test
-    void largeRequestIsAssignedSequencesLast() {
+    void largeBatchGetsSequenceNumbersAfterItIsEncoded() {
         GroupRecords own = ofBatch(100 * put(1).recordLength(), 100);
         for (int i = 0; i < 100; i++) {
             own.add(put(i), 1, i < 99);
@@ -325,7 +325,7 @@ class GroupRecordsTest {
 
     /** Readers may keep using the overlay indefinitely. */
     @Test
-    void overlayStaysValidAfterTheGroupIsReused() {
+    void batchLookupTableStaysValidAfterWriteGroupIsReused() {
         addBatch(List.of(put(1), delete(2), put(3, 0, value(9), Durability.OS), put(1, 0, value(7), Durability.OS)), 1);
         group.appendedAt(1000);
         Overlay overlay = group.changes(77);
@@ -348,7 +348,7 @@ class GroupRecordsTest {
     }
 
     @Test
-    void overlayKeepsTheExpiryFlag() {
+    void batchLookupTablePreservesTheExpiryFlag() {
         Write expiring =
                 Write.put(key(1), fingerprint(1, 0), value(3), 12345, Write.Condition.ALWAYS, 0, Durability.OS);
         addBatch(List.of(expiring, put(2)), 1);

@@ -25,7 +25,7 @@ class HintBudgetTest {
     }
 
     @Test
-    void segmentEndsWhenItsHintFillsOneSortedRun() {
+    void segmentRollsWhenItsHintEntriesFillTheSortBuffer() {
         int records = fillSegment();
         assertEquals(HintSorter.MAX_RUN / (KEY_LENGTH + HintSorter.PER_ENTRY), records);
         assertTrue(budget.segmentLength() < 2L * KEY_LENGTH * records);
@@ -35,7 +35,7 @@ class HintBudgetTest {
     }
 
     @Test
-    void emptySegmentTakesAGroupOfAnySize() {
+    void emptySegmentAcceptsAWriteGroupOfAnySize() {
         assertTrue(budget.admits(1, 2L * HintSorter.MAX_RUN));
     }
 

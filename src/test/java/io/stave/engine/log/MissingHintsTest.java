@@ -120,7 +120,7 @@ class MissingHintsTest {
 
     /** Hints rebuilt before the crash are kept, and the next open scans only the other segments. */
     @Test
-    void crashDuringRebuildLeavesRemainingSegmentsToScan() throws Exception {
+    void segmentsWithoutHintsAreScannedAfterCrashDuringRebuild() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
         Gate third = directory.hold(FileOp.RENAME, HintFile.temporaryName(3)::equals);
         Stave unused = open(directory); // never closed: the machine crashes
@@ -155,7 +155,7 @@ class MissingHintsTest {
 
     /** Close waits only for the hint that the sealer is writing. */
     @Test
-    void closeCancelsTheRebuild() throws Exception {
+    void closeCancelsTheHintRebuild() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
         Gate gate = directory.hold(FileOp.CREATE, MissingHintsTest::isTemporaryHint);
         Stave store = open(directory);
@@ -174,7 +174,7 @@ class MissingHintsTest {
 
     /** Hints are optional: if one cannot be built, the others still are. */
     @Test
-    void failedRebuildDoesNotStopTheStore() throws Exception {
+    void failedHintRebuildDoesNotStopTheStore() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
         directory.fail(FileOp.CREATE, MissingHintsTest::isTemporaryHint, new IOException("no hint today"));
         try (Stave store = open(directory)) {
@@ -236,7 +236,7 @@ class MissingHintsTest {
     }
 
     @Test
-    void rebuildDoesNotUseTheDeleteReserve() throws Exception {
+    void hintRebuildDoesNotUseSpaceReservedForDeletes() throws Exception {
         int unused = storeOfLongKeysWithoutHints();
         disk.delete("RESERVE");
         // A merge and a hint fit, but not in addition to the reserve for deletes.
@@ -283,7 +283,7 @@ class MissingHintsTest {
     }
 
     @Test
-    void outOfMemoryInCleanupDoesNotStopTheStore() throws Exception {
+    void outOfMemoryInHintCleanupDoesNotStopTheStore() throws Exception {
         disk.damage(StoreFiles.OLD_KEYDIR, new byte[100]);
         GateDirectory directory = new GateDirectory(disk);
         Set<FileOp> refused = ConcurrentHashMap.newKeySet();
@@ -303,7 +303,7 @@ class MissingHintsTest {
     }
 
     @Test
-    void outOfMemoryInRebuildDoesNotStopTheStore() throws Exception {
+    void outOfMemoryInHintRebuildDoesNotStopTheStore() throws Exception {
         GateDirectory directory = new GateDirectory(disk);
         AtomicInteger refused = new AtomicInteger();
         directory.rule((act, name, position, length) -> {

@@ -18,7 +18,7 @@ class PeriodicSyncTest {
      * its writes unsynced.
      */
     @Test
-    void syncMarkerOfBusyWritersJoinsTheirNextGroup() {
+    void syncMarkerIsAppendedWithTheNextWriteUnderLoad() {
         Options options = Options.defaults().durability(Durability.OS);
         try (Stave store = Engine.open(new SimulatedDirectory(), options, true)) {
             store.put(new byte[1], new byte[100]);

@@ -42,7 +42,7 @@ class SealerTest {
     }
 
     @Test
-    void rolledSegmentIsSyncedListedAndHasAHint() throws IOException {
+    void rolledSegmentIsSyncedAddedToManifestAndGetsAHint() throws IOException {
         fill(1);
         fill(2);
         ListedSegment sealed = ManifestFile.read(directory).segments().get(0);

@@ -80,7 +80,7 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void nextSegmentIsListedBeforeTheActiveOneIsFull() throws IOException {
+    void nextSegmentIsInManifestBeforeTheActiveOneIsFull() throws IOException {
         try (Stave store = open(directory)) {
             put(store, 1, 3);
             assertEquals(List.of(1L), listed());
@@ -100,7 +100,7 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void closeRemovesTheUnusedSegment() throws IOException {
+    void closeRemovesTheUnusedPreallocatedSegment() throws IOException {
         Stave store = open(directory);
         put(store, 1, 4);
         assertTrue(disk.list().contains(SECOND));
@@ -166,7 +166,7 @@ class SegmentPreallocatorTest {
     }
 
     @Test
-    void failedLinkWriteIsRetriedByTheNextAppend() {
+    void failedPredecessorLinkWriteIsRetriedByTheNextAppend() {
         Stave store = open(directory);
         put(store, 1, 4);
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
@@ -187,7 +187,7 @@ class SegmentPreallocatorTest {
 
     /** Its link is never synced. If the next segment referred to it, a power failure would lose acknowledged writes. */
     @Test
-    void emptySegmentIsNeverAPredecessor() {
+    void newSegmentNeverLinksToAnEmptyPredecessor() {
         Stave store = open(directory);
         put(store, 1, 4);
         GateDirectory.Rule appends = directory.rule((act, name, position, length) -> {
@@ -253,7 +253,7 @@ class SegmentPreallocatorTest {
      * Garbage in the active segment cannot be merged, so a large batch must not enlarge the segment for later writes.
      */
     @Test
-    void smallPutsLeaveSegmentEnlargedByALargeBatch() {
+    void smallPutStartsNewSegmentAfterAnOversizedBatch() {
         try (Stave store = Engine.open(disk, OPTIONS.segmentLength(256 << 20), true)) {
             store.put(key(0), new byte[100]);
             Batch batch = new Batch();

@@ -120,7 +120,7 @@ class SyncMarkerTest {
      * The first segment's lost tail looks like its end, but the second segment's records must not survive without it.
      */
     @Test
-    void lostTailAlsoDropsTheNextSegment() throws InterruptedException {
+    void recoveryDropsNextSegmentIfPredecessorLostItsTail() throws InterruptedException {
         Gate sealer = twoSegments();
         List<Operation> tail =
                 unsyncedWrites().stream().filter(op -> op.name().equals(FIRST)).toList();

@@ -196,7 +196,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void settledStoreIsNotMergedAgain() {
+    void noMergeRunsOnceGarbageIsBelowThresholds() {
         try (Stave store = open(directory, MergePolicy.automatic())) {
             SplittableRandom random = new SplittableRandom(4);
             for (int i = 0; i < 3000; i++) {
@@ -215,7 +215,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void everyRoundShrinksStoreOrEvaluatesTombstones() {
+    void everyCompletedMergeRoundShrinksTheStore() {
         try (Stave store = open(directory, MergePolicy.automatic())) {
             SplittableRandom random = new SplittableRandom(5);
             int rounds = 0;
@@ -239,7 +239,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void roundCopiesAtMostAboutOneSegment() {
+    void mergeRoundCopiesAtMostAboutOneSegment() {
         try (Stave store = open(directory, MergePolicy.automatic())) {
             for (int i = 0; i < 2000; i++) {
                 put(store, i, i, 500);
@@ -288,7 +288,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void inlineStoreNeverMergesOnItsOwn() {
+    void storeWithoutBackgroundThreadsNeverMergesOnItsOwn() {
         try (Stave store = open(directory, MergePolicy.automatic())) {
             for (int i = 0; i < 1000; i++) {
                 put(store, i % 10, i, 500);
@@ -316,7 +316,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void timeWindowMaySpanMidnight() {
+    void mergeTimeWindowMaySpanMidnight() {
         LocalTime at10 = LocalTime.of(22, 0);
         LocalTime at4 = LocalTime.of(4, 0);
         assertEquals(0, BackgroundMerge.untilWindowOpens(at10, at4, LocalTime.of(23, 0)));
@@ -409,7 +409,7 @@ class BackgroundMergeTest {
     }
 
     @Test
-    void planExplainsWhySegmentsAreExcluded() throws IOException {
+    void mergePlanExplainsWhySegmentsAreExcluded() throws IOException {
         try (Stave store = halfDead(directory)) {
             MergePlan plan = merge(store).choose(1);
             Set<Long> ids = new HashSet<>(plan.segmentIds());

@@ -256,7 +256,7 @@ class BackgroundMergeThreadTest {
     }
 
     @Test
-    void closeAbortsARunningRoundWithoutEffect() throws Exception {
+    void closeAbortsBackgroundMergeAndLeavesDataUnchanged() throws Exception {
         Gate gate = directory.hold(FileOp.CREATE, name -> onMergeThread() && GateDirectory.segment(name));
         Stave store = open(OPTIONS);
         int puts = putUntil(store, gate);

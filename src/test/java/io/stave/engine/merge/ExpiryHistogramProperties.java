@@ -26,7 +26,7 @@ class ExpiryHistogramProperties {
     }
 
     @Property(tries = 1000)
-    void delayIsNeverEarlyAndOnlySlightlyLate(
+    void estimatedExpiryDelayIsNeverEarlyAndOnlySlightlyLate(
             @ForAll("delays") List<Long> delays, @ForAll @IntRange(min = 1, max = 300) int enough) {
         ExpiryHistogram histogram = new ExpiryHistogram();
         delays.forEach(delay -> histogram.add(delay, LENGTH));

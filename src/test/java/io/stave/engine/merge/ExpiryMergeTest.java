@@ -129,7 +129,7 @@ class ExpiryMergeTest {
     }
 
     @Test
-    void mergeKeepsAValueInItsLastMillisecond() {
+    void mergeKeepsAValueOneMillisecondBeforeItExpires() {
         store.put(key("a"), OLD, SECOND);
         store.put(key("dead"), OLD);
         store.put(key("dead"), OLD);
@@ -170,7 +170,7 @@ class ExpiryMergeTest {
 
     /** Continuous overwrites, deletes and expiry need little more space than the live data. */
     @Test
-    void diskUsageConverges() {
+    void diskUsageStaysBoundedWithExpiringWrites() {
         Random random = new Random(1);
         options = options.durability(Durability.OS);
         powerCut();
@@ -249,7 +249,7 @@ class ExpiryMergeTest {
 
     /** A tombstone that was overwritten within its segment is not in the hint either, and counts as garbage. */
     @Test
-    void overwrittenTombstoneNotInHintIsDroppedInOneMerge() throws IOException {
+    void tombstoneOverwrittenInItsSegmentIsDroppedInOneMerge() throws IOException {
         store.put(key("k"), OLD);
         store.delete(key("k"));
         store.put(key("k"), OLD);
@@ -286,7 +286,7 @@ class ExpiryMergeTest {
 
     /** As above, but the record expires after the merge's initial sweep, so the merge itself encounters it. */
     @Test
-    void recordExpiringDuringMergeStillShadowsOlderPuts() {
+    void recordExpiringDuringMergeStillHidesOlderPuts() {
         hideAnOldValue();
         store.put(key("f1"), OLD);
         reopenWithAClockThatGoesOnWhenItWasAskedOnce();
@@ -323,7 +323,7 @@ class ExpiryMergeTest {
      * live.
      */
     @Test
-    void recordSweptByFastClockStillShadowsOlderPuts() {
+    void recordExpiredByClockJumpStillHidesOlderPuts() {
         hideAnOldValue();
         clock.set(Long.MAX_VALUE);
         store.planMerge();
@@ -334,7 +334,7 @@ class ExpiryMergeTest {
     }
 
     @Test
-    void mergingTheOldValueDoesNotResurrectIt() {
+    void mergeDoesNotResurrectValueOverwrittenByExpiredPut() {
         hideAnOldValue();
         clock.advance(1000);
         MergeReport report = store.merge(List.of(1L));
@@ -375,7 +375,7 @@ class ExpiryMergeTest {
 
     /** The merge cannot tell whether the key was swept or deleted, so it assumes the worse case. */
     @Test
-    void deletedExpiringPutStillShadowsOlderPuts() {
+    void deletedExpiringPutStillHidesOlderPuts() {
         hideAnOldValue();
         assertTrue(store.delete(key("k")) > 0); // segment 5
         fill("f3");
@@ -386,7 +386,7 @@ class ExpiryMergeTest {
     }
 
     @Test
-    void putDuringTheMergeWins() throws IOException {
+    void putDuringMergeOfExpiredKeyIsPreserved() throws IOException {
         hideAnOldValue();
         store.close();
         directory = directory.afterCrash(CrashState.syncedOnly());

@@ -73,7 +73,7 @@ class KeyPrefetcherTest {
     }
 
     @Test
-    void invalidRecordsAreIgnored() throws IOException {
+    void keyPrefetchIgnoresInvalidRecords() throws IOException {
         Random random = new Random(5);
         for (int round = 0; round < 2_000; round++) {
             LogFile log = new LogFile(1, 1).put(1, "key", "value");

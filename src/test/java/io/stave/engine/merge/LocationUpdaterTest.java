@@ -61,7 +61,7 @@ class LocationUpdaterTest extends MergeStores {
     }
 
     @Test
-    void locationsComeFromHintWithoutReadingTheOutput() {
+    void keydirIsUpdatedFromHintWithoutReadingMergeOutput() {
         Stave store = overwritten();
         merge(store);
         assertEquals(Set.of(".hint"), openedAfterCommit);
@@ -71,7 +71,7 @@ class LocationUpdaterTest extends MergeStores {
     }
 
     @Test
-    void outputIsScannedIfItsHintIsUnreadable() {
+    void mergeOutputIsScannedIfItsHintIsUnreadable() {
         Stave store = overwritten();
         GateDirectory.Rule rule =
                 directory.fail(FileOp.READ, name -> name.endsWith(".hint"), new IOException("Input/output error"));
@@ -84,7 +84,7 @@ class LocationUpdaterTest extends MergeStores {
 
     /** The merge is already committed, so a failure would have to stop the store. */
     @Test
-    void outputIsScannedEvenIfNoFileCanBeOpened() {
+    void mergeOutputIsScannedEvenIfNoFileCanBeOpened() {
         Stave store = overwritten();
         boolean[] committed = new boolean[1];
         GateDirectory.Rule rule = directory.rule((act, name, position, length) -> {
@@ -101,7 +101,7 @@ class LocationUpdaterTest extends MergeStores {
     }
 
     @Test
-    void outputIsScannedIfItHasNoHint() {
+    void mergeOutputIsScannedIfItHasNoHint() {
         Stave store = overwritten();
         GateDirectory.Rule rule = directory.fail(
                 FileOp.CREATE, name -> name.endsWith(".hint.tmp"), new IOException("Input/output error"));

@@ -45,7 +45,7 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void fullyLiveSegmentIsNotSelected() {
+    void segmentWithoutGarbageIsNotSelectedForMerge() {
         MergePlan plan = plan(segment(1, 500, 0, 0, 1, 9));
         assertTrue(plan.isEmpty());
         assertEquals(0, plan.reclaimableBytes());
@@ -54,7 +54,7 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void segmentWithDeadBytesIsAnInput() {
+    void segmentWithGarbageIsSelectedForMerge() {
         MergePlan plan = plan(segment(1, 500, 20, 0, 1, 9), segment(2, 100, 0, 0, 10, 12));
         assertEquals(List.of(1L), plan.segmentIds());
         assertEquals(20, plan.reclaimableBytes());
@@ -62,20 +62,20 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void activeSegmentIsTreatedLikeASealedOne() {
+    void manualMergeAlsoSelectsTheActiveSegment() {
         MergePlan plan = plan(segment(1, State.ACTIVE, 100, 7, 0, 1, 9, false, false));
         assertEquals(List.of(1L), plan.segmentIds());
     }
 
     @Test
-    void tombstonesAreReclaimableWithAllOlderGarbage() {
+    void tombstonesAreReclaimableIfAllOlderGarbageIsMerged() {
         MergePlan plan = plan(segment(1, 0, 50, 0, 1, 4), segment(2, 100, 0, 30, 5, 9));
         assertEquals(List.of(1L, 2L), plan.segmentIds());
         assertEquals(80, plan.reclaimableBytes());
     }
 
     @Test
-    void unneededTombstonesAloneJustifyAMerge() {
+    void segmentWithOnlyObsoleteTombstonesIsSelectedForMerge() {
         assertEquals(
                 List.of(2L),
                 plan(segment(1, 100, 0, 0, 1, 4), segment(2, 100, 0, 30, 5, 9)).segmentIds());
@@ -100,7 +100,7 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void corruptSegmentIsNeverAnInput() {
+    void corruptSegmentIsNeverSelectedForMerge() {
         Candidate damaged = segment(1, State.SEALED, 100, 50, 0, 1, 4, true, false);
         MergePlan plan = plan(damaged);
         assertTrue(plan.isEmpty());
@@ -109,20 +109,20 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void evaluatedTombstonesAreNotEvaluatedAgain() {
+    void tombstonesKeptByEarlierMergeDoNotTriggerAnother() {
         Candidate judged = segment(2, State.SEALED, 100, 0, 30, 5, 9, false, true);
         assertTrue(plan(segment(1, 100, 0, 0, 1, 4), judged).isEmpty());
     }
 
     @Test
-    void tombstonesAreReevaluatedWhenOlderSegmentMerges() {
+    void keptTombstonesAreRecheckedWhenAnOlderSegmentMerges() {
         Candidate judged = segment(2, State.SEALED, 100, 0, 30, 5, 9, false, true);
         assertEquals(List.of(1L, 2L), plan(segment(1, 100, 60, 0, 1, 4), judged).segmentIds());
         assertEquals(List.of(3L), plan(judged, segment(3, 100, 60, 0, 10, 14)).segmentIds());
     }
 
     @Test
-    void evaluatedSegmentIsStillSelectedForItsGarbage() {
+    void segmentWithKeptTombstonesIsStillMergedForItsGarbage() {
         Candidate judged = segment(2, State.SEALED, 100, 9, 30, 5, 9, false, true);
         MergePlan plan = plan(judged);
         assertEquals(List.of(2L), plan.segmentIds());
@@ -130,7 +130,7 @@ class ManualMergePickerTest {
     }
 
     @Test
-    void onlyChosenSegmentsAreInputs() {
+    void manualMergeSelectsOnlyTheRequestedSegments() {
         List<Candidate> segments = List.of(segment(1, 0, 50, 0, 1, 4), segment(2, 0, 50, 0, 5, 9));
         MergePlan plan = ManualMergePicker.plan(segments, Set.of(2L));
         assertEquals(List.of(2L), plan.segmentIds());

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Test;
 class MergeFailureTest extends MergeStores {
 
     @Test
-    void crashAtAnyPointLosesAndResurrectsNothing() {
+    void crashAtAnyPointOfMergeNeitherLosesNorResurrectsKeys() {
         SimulatedDirectory recording = several().keepHistory();
         Stave store = open(recording);
         Map<Integer, ModelValue> expected = StoreModel.contents(store);
@@ -211,7 +211,7 @@ class MergeFailureTest extends MergeStores {
     }
 
     @Test
-    void corruptInputIsKeptWithTheTombstonesItNeeds() throws IOException {
+    void mergeKeepsCorruptSegmentAndTheTombstonesThatHideItsKeys() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         threeSegments(directory).close();
         SimulatedDirectory damaged = damaged(directory.afterCrash(CrashState.everything()));
@@ -241,7 +241,7 @@ class MergeFailureTest extends MergeStores {
     }
 
     @Test
-    void corruptDeadRecordMarksTheInputCorrupt() throws IOException {
+    void mergeMarksSegmentCorruptIfADeadRecordIsCorrupt() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = threeSegments(directory)) {
             store.put(key("x1"), new byte[] {7});
@@ -254,7 +254,7 @@ class MergeFailureTest extends MergeStores {
     }
 
     @Test
-    void corruptHeaderMarksTheInputCorrupt() throws IOException {
+    void mergeMarksSegmentCorruptIfItsHeaderIsCorrupt() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = threeSegments(directory);
         byte[] content = directory.content("0000000000000001.seg");
@@ -287,7 +287,7 @@ class MergeFailureTest extends MergeStores {
     }
 
     @Test
-    void failureToMapTheOutputChangesNothing() {
+    void mergeChangesNothingIfItsOutputCannotBeMapped() {
         SimulatedDirectory files = several();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
@@ -307,7 +307,7 @@ class MergeFailureTest extends MergeStores {
 
     /** Like any other failed fsync (I8). */
     @Test
-    void failedOutputFsyncStopsTheStore() {
+    void failedFsyncOfMergeOutputStopsTheStore() {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
@@ -335,7 +335,7 @@ class MergeFailureTest extends MergeStores {
     }
 
     @Test
-    void closeAbortsARunningMergeWithoutEffect() throws Exception {
+    void closeAbortsRunningMergeAndLeavesDataUnchanged() throws Exception {
         SimulatedDirectory files = several();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, false);
@@ -382,7 +382,7 @@ class MergeFailureTest extends MergeStores {
 
     /** I3 and bitcask#148: a put during the merge goes to a segment with a smaller id than the output. */
     @Test
-    void putThatRacesAMergeWins() throws Exception {
+    void putConcurrentWithMergeIsNotOverwritten() throws Exception {
         SimulatedDirectory files = several();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, false);

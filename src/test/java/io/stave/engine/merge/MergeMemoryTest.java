@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class MergeMemoryTest extends MergeStores {
 
     @Test
-    void outOfMemoryAfterCommitStopsStoreSafely() {
+    void outOfMemoryAfterMergeCommitStopsStoreSafely() {
         SimulatedDirectory directory = new SimulatedDirectory();
         GateDirectory gated = new GateDirectory(directory);
         Stave store = Engine.open(gated, OPTIONS, true);

@@ -93,7 +93,7 @@ class MergePickerTest {
     }
 
     @Test
-    void totalDeadRatioSelectsSegmentWithMostGarbage() {
+    void storeGarbageRatioTriggersMergeOfSegmentWithMostGarbage() {
         MergePlan plan = next(POLICY, segment(1, 8000, 2000), segment(2, 6000, 4000), segment(3, 9000, 1000));
         assertEquals(List.of(2L), plan.segmentIds());
         assertEquals(4000, plan.reclaimableBytes());
@@ -109,7 +109,7 @@ class MergePickerTest {
     }
 
     @Test
-    void segmentDeadRatioTriggersMergeOnItsOwn() {
+    void garbageRatioOfOneSegmentTriggersMerge() {
         Candidate[] segments = {
             segment(1, 10_000, 0), segment(2, 4968, 5032), segment(3, 10_000, 0), segment(4, 5000, 4900)
         };
@@ -118,13 +118,13 @@ class MergePickerTest {
     }
 
     @Test
-    void segmentDeadBytesTriggerMergeOnTheirOwn() {
+    void garbageBytesOfOneSegmentTriggerMerge() {
         Candidate[] segments = {segment(1, 10_000, 0), segment(2, 9000, 1000), segment(3, 9000, 999)};
         assertEquals(List.of(2L), next(NONE.segmentDeadBytes(1000), segments).segmentIds());
     }
 
     @Test
-    void roundCopiesAtMostOneNewSegment() {
+    void mergeRoundWritesAtMostOneSegment() {
         MergePlan plan = next(
                 POLICY, segment(1, 4000, 6000), segment(2, 4100, 5900), segment(3, 4200, 5800), segment(4, 1000, 1900));
         assertEquals(List.of(1L, 2L, 4L), sorted(plan), "the third would be too much, the fourth fits in beside");
@@ -138,14 +138,14 @@ class MergePickerTest {
     }
 
     @Test
-    void smallGainIsNotMerged() {
+    void mergeIsSkippedIfItWouldReclaimLittleSpace() {
         long little = LENGTH / 16 - 1;
         assertTrue(next(POLICY, segment(1, 0, little)).isEmpty());
         assertFalse(next(POLICY, segment(1, 0, little), segment(2, 0, 100)).isEmpty());
     }
 
     @Test
-    void activeCorruptAndExcludedSegmentsAreIgnored() {
+    void pickerIgnoresActiveCorruptAndExcludedSegments() {
         Candidate active = segment(1, State.ACTIVE, 0, 10_000, 0, true, null);
         Candidate refused = segment(2, State.SEALED, 0, 10_000, 0, true, "not today");
         Candidate damaged = damaged(segment(3, 0, 10_000));
@@ -157,7 +157,7 @@ class MergePickerTest {
     }
 
     @Test
-    void dueTombstonesCountAboveAQuarterOfTheRatio() {
+    void droppableTombstonesTriggerMergeOnlyAboveAThreshold() {
         Candidate few = tombstones(1, 9500, 0, 400, true);
         assertTrue(next(POLICY, few, segment(2, 8000, 2000)).isEmpty(), "dead bytes alone are 10%");
         MergePlan plan = next(POLICY, tombstones(1, 6000, 0, 4000, true), segment(2, 9000, 1000));
@@ -168,7 +168,7 @@ class MergePickerTest {
     }
 
     @Test
-    void tombstonesThatAreNotDueCountAsLiveBytes() {
+    void tombstonesThatMustBeKeptCountAsLiveBytes() {
         MergePlan plan = next(POLICY, tombstones(1, 3000, 5000, 2000, false));
         assertEquals(5000, plan.reclaimableBytes());
         assertEquals(HEADER + 5000, plan.liveBytes());
@@ -190,7 +190,7 @@ class MergePickerTest {
     }
 
     @Test
-    void smallSegmentLimitRisesWithVeryManySegments() {
+    void largerSegmentsAreCombinedAboveAThousandSegments() {
         long length = 256 << 20;
         Parameters terms = new Parameters(POLICY, 0, length, 1, 1L << 40, DiskPressure.NONE);
         Candidate[] many = new Candidate[1_001];
@@ -202,7 +202,7 @@ class MergePickerTest {
     }
 
     @Test
-    void megabyteSegmentIsNotSmallInGigabyteStore() {
+    void smallSegmentThresholdScalesWithTargetSegmentSize() {
         Candidate[] early = new Candidate[12];
         Arrays.setAll(early, i -> segment(i + 1, (1 << 20) - 1000, 0));
         Parameters terms = new Parameters(POLICY, 0, 60 << 20, 1, 1L << 40, DiskPressure.NONE);
@@ -212,7 +212,7 @@ class MergePickerTest {
     }
 
     @Test
-    void nearlyFullDiskLowersTheThresholds() {
+    void nearlyFullDiskLowersTheMergeThresholds() {
         Candidate[] segments = {segment(1, 9000, 900), segment(2, 9500, 400)};
         assertTrue(next(POLICY, segments).isEmpty());
         MergePlan urgent = MergePicker.next(
@@ -221,7 +221,7 @@ class MergePickerTest {
     }
 
     @Test
-    void anyGainIsMergedWhenDeletesAreAtRisk() {
+    void anyGarbageIsMergedWhenDiskIsTooFullForDeletes() {
         Candidate[] segments = {segment(1, 9000, 12), segment(2, 9500, 0)};
         assertTrue(
                 MergePicker.next(List.of(segments), new Parameters(POLICY, 0, LENGTH, 1, 1 << 20, DiskPressure.OF_PUTS))
@@ -233,7 +233,7 @@ class MergePickerTest {
 
     /** The planner cannot know which tombstones can be dropped, or which expired records shadow nothing. */
     @Test
-    void planFitsFreeSpaceEvenIfAllTombstonesStay() {
+    void mergePlanFitsFreeSpaceEvenIfNoTombstoneIsDropped() {
         Candidate[] segments = {tombstones(1, 0, 100, 3000, true), tombstones(2, 0, 90, 2900, true)};
         assertEquals(2, next(POLICY, segments).inputs().size());
         Parameters tight = new Parameters(POLICY, 0, LENGTH, 1, 3100, DiskPressure.OF_PUTS);

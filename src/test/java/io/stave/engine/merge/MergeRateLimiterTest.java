@@ -45,13 +45,13 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void neverSleepsWithoutALimit() throws IOException {
+    void mergeNeverSleepsWithoutARateLimit() throws IOException {
         move(limiter(MergePolicy.automatic()), 100 << 20, 1000, 500);
         assertEquals(0, clock.slept);
     }
 
     @Test
-    void yieldsTheCpuAfterEachPiece() throws IOException {
+    void mergeYieldsTheCpuAfterEachChunk() throws IOException {
         move(limiter(MergePolicy.automatic()), 100 * PIECE, 1000, 500);
         assertEquals(100, pauses);
         limiter(MergePolicy.automatic()).during(moved -> moved.accept(0));
@@ -66,7 +66,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void throughputIsLimitedToTheRate() throws IOException {
+    void mergeThroughputIsCappedAtTheConfiguredRate() throws IOException {
         long started = clock.now;
         MergeRateLimiter limiter = limiter(MergePolicy.automatic().bytesPerSecond(1 << 20));
         move(limiter, 10 << 20, 1000, 500);
@@ -75,7 +75,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void idleTimeEarnsNoCredit() throws IOException {
+    void rateLimiterAllowsNoBurstAfterIdleTime() throws IOException {
         MergeRateLimiter limiter = limiter(MergePolicy.automatic().bytesPerSecond(1 << 20));
         move(limiter, 1 << 20, 1000, 500);
         clock.now += TimeUnit.MINUTES.toNanos(1);
@@ -92,7 +92,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void sleepsInSlicesSoThatCloseIsNotDelayed() throws IOException {
+    void rateLimiterSleepsBrieflySoThatCloseIsNotDelayed() throws IOException {
         NanoClock cancelling = new NanoClock() {
             @Override
             public long nanos() {
@@ -118,7 +118,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void backsOffWhenReadLatencyMoreThanDoubles() throws IOException {
+    void mergeBacksOffWhenReadLatencyMoreThanDoubles() throws IOException {
         quietReads(1000);
         long started = clock.now;
         move(limiter(MergePolicy.automatic()), 100 << 20, 10_000, 2500);
@@ -128,14 +128,14 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void slightReadSlowdownIsIgnored() throws IOException {
+    void mergeDoesNotBackOffForSlightlySlowerReads() throws IOException {
         quietReads(1000);
         move(limiter(MergePolicy.automatic()), 100 << 20, 10_000, 1900);
         assertEquals(0, clock.slept);
     }
 
     @Test
-    void slowdownFactorComesFromThePolicy() throws IOException {
+    void readLatencyThresholdComesFromTheMergePolicy() throws IOException {
         quietReads(1000);
         move(limiter(MergePolicy.automatic().slowdown(Double.POSITIVE_INFINITY)), 10 << 20, 10_000, 100_000);
         assertEquals(0, clock.slept);
@@ -144,7 +144,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void resumesFullSpeedWhenReadLatencyRecovers() throws IOException {
+    void mergeResumesFullSpeedWhenReadLatencyRecovers() throws IOException {
         quietReads(1000);
         MergeRateLimiter limiter = limiter(MergePolicy.automatic());
         move(limiter, 10 << 20, 10_000, 5000);
@@ -156,7 +156,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void urgentMergeIgnoresReadsButKeepsTheRateLimit() throws IOException {
+    void urgentMergeIgnoresReadLatencyButObeysTheRateLimit() throws IOException {
         quietReads(1000);
         hurry = true;
         move(limiter(MergePolicy.automatic()), 10 << 20, 10_000, 50_000);
@@ -167,7 +167,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void tooFewReadSamplesAreIgnored() throws IOException {
+    void mergeDoesNotBackOffWithTooFewLatencySamples() throws IOException {
         latency.add(1000);
         latency.merging(true);
         for (int i = 0; i < 100; i++) {
@@ -177,7 +177,7 @@ public class MergeRateLimiterTest {
     }
 
     @Test
-    void singleOutlierDoesNotCountAsSlowReads() {
+    void mergeDoesNotBackOffForASingleSlowRead() {
         quietReads(1000);
         latency.merging(true);
         for (int i = 0; i < 50; i++) {

@@ -100,7 +100,7 @@ class MergeThreadsTest extends MergeStores {
     }
 
     @Test
-    void parallelRoundLosesAndResurrectsNothing() {
+    void parallelMergeNeitherLosesNorResurrectsKeys() {
         for (int seed = 1; seed <= 10; seed++) {
             SimulatedDirectory files = new SimulatedDirectory();
             Stave store = open(files);
@@ -136,7 +136,7 @@ class MergeThreadsTest extends MergeStores {
 
     /** Each thread waits for the others, which proves that they run concurrently. All get the same amount to copy. */
     @Test
-    void workersShareTheInputs() {
+    void mergeInputsAreDividedAmongWorkerThreads() {
         GateDirectory directory = new GateDirectory(new SimulatedDirectory());
         try (Stave store = Engine.open(directory, OPTIONS, true)) {
             fillSegmentsOfOneRecord(store);
@@ -167,7 +167,7 @@ class MergeThreadsTest extends MergeStores {
     }
 
     @Test
-    void crashAtAnyPointOfParallelRoundLosesNothing() {
+    void crashAtAnyPointOfParallelMergeLosesNothing() {
         SimulatedDirectory recording = several().keepHistory();
         Stave store = open(recording);
         Map<Integer, ModelValue> expected = contents(store);
@@ -331,7 +331,7 @@ class MergeThreadsTest extends MergeStores {
     }
 
     @Test
-    void closeStopsAllWorkers() throws Exception {
+    void closeStopsAllMergeWorkers() throws Exception {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, true);
@@ -351,7 +351,7 @@ class MergeThreadsTest extends MergeStores {
     }
 
     @Test
-    void usesNoMoreWorkersThanInputs() {
+    void mergeUsesNoMoreThreadsThanInputSegments() {
         try (Stave store = open(new SimulatedDirectory())) {
             store.put(Keys.key(1), Keys.value(1, 3000));
             store.put(Keys.key(1), Keys.value(2, 3000));

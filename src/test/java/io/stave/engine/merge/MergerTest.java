@@ -64,7 +64,7 @@ class MergerTest extends MergeStores {
     }
 
     @Test
-    void planChangesNothing() {
+    void planningAMergeDoesNotModifyTheStore() {
         SimulatedDirectory directory = several();
         try (Stave store = open(directory)) {
             long operations = directory.operations();
@@ -118,7 +118,7 @@ class MergerTest extends MergeStores {
      * keeps the tombstone.
      */
     @Test
-    void mergeThatCanDropNothingChangesNothing() throws IOException {
+    void mergeThatCanReclaimNothingLeavesSegmentsUnchanged() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = open(directory);
         store.put(key("old"), new byte[10]);
@@ -139,7 +139,7 @@ class MergerTest extends MergeStores {
     }
 
     @Test
-    void outputsRespectTheSegmentLength() {
+    void mergeOutputsRespectTheMaximumSegmentLength() {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = open(directory)) {
             for (int i = 0; i < 40; i++) {
@@ -226,7 +226,7 @@ class MergerTest extends MergeStores {
 
     /** A tombstone that had to be copied must not trigger another merge. */
     @Test
-    void keptTombstoneIsNotPlannedAgain() {
+    void keptTombstoneDoesNotTriggerAnotherMerge() {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = open(directory);
         store.put(key("old"), new byte[10]);
@@ -242,7 +242,7 @@ class MergerTest extends MergeStores {
     }
 
     @Test
-    void tombstonesAreReevaluatedOnceOlderDataIsGone() {
+    void keptTombstonesAreRecheckedOnceOlderDataIsGone() {
         SimulatedDirectory directory = new SimulatedDirectory();
         Stave store = open(directory);
         store.put(key("k"), new byte[3990]);

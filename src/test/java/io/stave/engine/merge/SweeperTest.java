@@ -106,7 +106,7 @@ class SweeperTest {
     }
 
     @Test
-    void expiredRecordsBecomeDeadBytes() {
+    void expirySweepCountsExpiredRecordsAsGarbage() {
         put("a", 100, START + 10);
         put("b", 100, START + 20);
         put("c", 100, START + 11);
@@ -131,7 +131,7 @@ class SweeperTest {
     }
 
     @Test
-    void overwrittenRecordIsCountedOnceAndNewOneStays() {
+    void expirySweepCountsOverwrittenRecordOnceAndKeepsNewOne() {
         put("a", 100, START + 10);
         put("a", 100, START + 15);
         put("b", 100, START + 10);
@@ -151,7 +151,7 @@ class SweeperTest {
     }
 
     @Test
-    void manualSweepIncludesTheActiveSegment() {
+    void manualExpirySweepIncludesTheActiveSegment() {
         put("a", 100, START + 10);
         put("b", 100, START + 500);
         clock.set(START + 10);
@@ -184,7 +184,7 @@ class SweeperTest {
     }
 
     @Test
-    void activeSegmentIsSweptAtALimitedRate() {
+    void expirySweepsOfTheActiveSegmentAreRateLimited() {
         for (int i = 0; i < 50; i++) {
             put(Character.toString('A' + i % 20), 10, START + i);
         }
@@ -227,7 +227,7 @@ class SweeperTest {
 
     /** Sweeping a sixteenth of a segment at a time avoids both per-key timers and a busy loop. */
     @Test
-    void nextSweepIsDueWhenAnotherSixteenthExpires() {
+    void expirySweepRunsEachTimeASixteenthOfASegmentExpires() {
         int records = 30;
         for (int i = 0; i < records; i++) {
             put(Character.toString('A' + i), 100, START + 1000 + 100L * i);
@@ -258,7 +258,7 @@ class SweeperTest {
     }
 
     @Test
-    void forwardClockJumpSweepsEverythingAtOnce() {
+    void forwardClockJumpExpiresEverythingInOneSweep() {
         for (int i = 0; i < 20; i++) {
             put(Character.toString('A' + i), 100, START + 1 + (1L << i));
         }
@@ -304,7 +304,7 @@ class SweeperTest {
     }
 
     @Test
-    void extremeTimestampsAreHandled() {
+    void expirySweepHandlesExtremeTimestamps() {
         clock.set(Long.MIN_VALUE + 5);
         put("a", 100, Long.MIN_VALUE + 5);
         put("b", 100, Long.MAX_VALUE - 1);
@@ -320,7 +320,7 @@ class SweeperTest {
     }
 
     @Test
-    void scanWithoutHintIgnoresOverwrittenRecords() throws IOException {
+    void expirySweepWithoutHintIgnoresOverwrittenRecords() throws IOException {
         put("a", 100, START + 10);
         put("a", 100, START + 900);
         seal();
@@ -331,7 +331,7 @@ class SweeperTest {
     }
 
     @Test
-    void segmentWithoutHintIsScanned() throws IOException {
+    void expirySweepScansSegmentThatHasNoHint() throws IOException {
         put("a", 100, START + 10);
         put("b", 100, START + 2000);
         seal();
@@ -342,7 +342,7 @@ class SweeperTest {
     }
 
     @Test
-    void unreadableSegmentIsRetriedAfterAnHour() {
+    void expirySweepRetriesUnreadableSegmentAfterAnHour() {
         put("a", 100, START + 10);
         seal();
         clock.set(START + 10);
@@ -361,7 +361,7 @@ class SweeperTest {
 
     /** Otherwise its expired keys would stay for as long as the store is open. */
     @Test
-    void segmentStaysDueAfterOutOfMemory() {
+    void expirySweepRetriesSegmentAfterOutOfMemory() {
         put("a", 100, START + 10);
         seal();
         clock.set(START + 10);
@@ -391,7 +391,7 @@ class SweeperTest {
     }
 
     @Test
-    void putDuringASweepSurvives() {
+    void putDuringAnExpirySweepIsPreserved() {
         put("a", 100, START + 10);
         seal();
         clock.set(START + 10);
@@ -409,7 +409,7 @@ class SweeperTest {
 
     /** If the sweep falls between copying a record and repointing the keydir, the copy is unreferenced garbage. */
     @Test
-    void recordSweptDuringMergeIsDeadInTheOutput() throws IOException {
+    void recordExpiredDuringMergeCountsAsGarbageInTheOutput() throws IOException {
         put("a", 100, START + 10);
         put("b", 100, RecordFormat.NO_EXPIRY);
         put("dead", 100, RecordFormat.NO_EXPIRY);
@@ -474,7 +474,7 @@ class SweeperTest {
     }
 
     @Test
-    void pauseBetweenSweepsIsClamped() {
+    void delayBetweenExpirySweepsIsClamped() {
         assertEquals(60_000, StoreComponents.pause(START + 60_001, START, 60_000));
         assertEquals(59_999, StoreComponents.pause(START + 59_999, START, 60_000));
         assertEquals(1, StoreComponents.pause(START, START, 60_000));

@@ -66,7 +66,7 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void tombstoneIsDroppedIfNoOlderFilterMatches() throws IOException {
+    void tombstoneIsDroppedIfNoOlderBloomFilterMatches() throws IOException {
         Segment first = sealed(new LogFile(1, 1).put(1, "a", "1"));
         Segment second = sealed(new LogFile(2, 2).put(2, "b", "1"));
         assertFalse(mustKeep(List.of(first, second), Set.of(), "c", 3));
@@ -74,13 +74,13 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void olderSegmentInTheSameMergeNeedsNoTombstone() throws IOException {
+    void tombstoneIsDroppedIfOlderSegmentIsInTheSameMerge() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
         assertFalse(mustKeep(List.of(older), Set.of(1L), "a", 2));
     }
 
     @Test
-    void newerSegmentNeedsNoTombstone() throws IOException {
+    void tombstoneIsDroppedIfOnlyNewerSegmentsHoldItsKey() throws IOException {
         Segment younger = sealed(new LogFile(5, 1).put(8, "a", "1"));
         assertFalse(mustKeep(List.of(younger), Set.of(), "a", 7));
         assertFalse(mustKeep(List.of(younger), Set.of(), "a", 8));
@@ -89,19 +89,19 @@ class TombstoneRuleTest {
 
     /** A segment's age is its smallest sequence, not its id: a merge output has a high id and old records. */
     @Test
-    void mergeOutputIsAsOldAsItsOldestRecord() throws IOException {
+    void segmentAgeIsItsLowestSequenceNumberNotItsId() throws IOException {
         Segment output = sealed(new LogFile(900, 0).put(1, "a", "1").put(500, "b", "2"));
         assertTrue(mustKeep(List.of(output), Set.of(), "a", 2));
     }
 
     @Test
-    void keyDeletedInOlderSegmentStillNeedsTombstone() throws IOException {
+    void tombstoneIsKeptEvenIfOlderSegmentAlsoDeletedTheKey() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1").tombstone(2, "a"));
         assertTrue(mustKeep(List.of(older), Set.of(), "a", 3));
     }
 
     @Test
-    void segmentWithoutAUsableHintKeepsEveryTombstone() throws IOException {
+    void tombstonesAreKeptIfOlderSegmentHasNoUsableHint() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
         byte[] hint = directory.content(HintFile.name(1));
         assertFalse(mustKeep(List.of(older), Set.of(), "c", 3));
@@ -116,7 +116,7 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void staleHintIsNotTrusted() throws IOException {
+    void tombstoneIsKeptIfOlderSegmentsHintIsStale() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
         assertTrue(mustKeep(List.of(older), Set.of(), "a", 3));
         // Simulate a hint restored from a backup in which the segment had other contents.
@@ -126,7 +126,7 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void unsealedSegmentKeepsEveryTombstone() throws IOException {
+    void tombstonesAreKeptIfAnOlderSegmentIsUnsealed() throws IOException {
         io.stave.engine.format.segment.SegmentAppender active = io.stave.engine.format.segment.SegmentAppender.create(
                 directory,
                 new io.stave.engine.format.segment.SegmentHeader(LogFile.STORE, 3, 1, 0),
@@ -155,7 +155,7 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void unevaluatedTombstoneIsKept() throws IOException {
+    void tombstoneIsKeptUntilProvenObsolete() throws IOException {
         TombstoneRule rule = new TombstoneRule(directory, List.of(), Set.of());
         rule.consider(fingerprint("a"), 3);
         assertTrue(rule.mustKeep(3), "it is not judged yet");
@@ -184,7 +184,7 @@ class TombstoneRuleTest {
     }
 
     @Test
-    void filterIsReadOnceAndOnlyIfNeeded() throws IOException {
+    void bloomFilterIsReadOnceAndOnlyIfNeeded() throws IOException {
         Segment older = sealed(new LogFile(1, 1).put(1, "a", "1"));
         Segment younger = sealed(new LogFile(2, 100).put(100, "a", "1"));
         TombstoneRule rule = new TombstoneRule(directory, List.of(older, younger), Set.of());

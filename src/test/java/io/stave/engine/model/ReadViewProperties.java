@@ -59,7 +59,7 @@ class ReadViewProperties {
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void readersStayConsistentUnderWindowsRules(@ForAll long seed, @ForAll boolean sealsLate) throws IOException {
+    void readersStayConsistentWithWindowsFileSemantics(@ForAll long seed, @ForAll boolean sealsLate) throws IOException {
         live(seed, sealsLate, new SimulatedDirectory().windowsRules());
     }
 

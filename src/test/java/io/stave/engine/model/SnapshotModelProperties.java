@@ -32,7 +32,7 @@ class SnapshotModelProperties {
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void snapshotsAreStable(@ForAll long seed) throws IOException {
+    void snapshotContentsNeverChange(@ForAll long seed) throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         TestClock clock = new TestClock(1000);
         try (Stave store = Engine.open(directory, OPTIONS.clock(clock), true)) {
@@ -48,7 +48,7 @@ class SnapshotModelProperties {
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void snapshotsAreStableWithBackgroundThreads(@ForAll long seed) {
+    void snapshotContentsNeverChangeWithBackgroundThreads(@ForAll long seed) {
         SimulatedDirectory directory = new SimulatedDirectory();
         TestClock clock = new TestClock(1000);
         try (Stave store = Engine.open(directory, OPTIONS.clock(clock), false)) {

@@ -59,7 +59,7 @@ class StoreModelProperties {
     }
 
     @Property(shrinking = ShrinkingMode.BOUNDED)
-    void osDurabilityLosesOnlyASuffixOfWrites(@ForAll("weaklyDurable") ActionChain<StoreModel> chain)
+    void crashWithOsDurabilityLosesOnlyASuffixOfWrites(@ForAll("weaklyDurable") ActionChain<StoreModel> chain)
             throws IOException {
         chain.withInvariant("holds what it must", StoreModel::verify).run().end();
     }

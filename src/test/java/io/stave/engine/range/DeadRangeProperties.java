@@ -43,7 +43,7 @@ class DeadRangeProperties {
     }
 
     @Property(tries = 12, seed = "11", shrinking = ShrinkingMode.OFF)
-    void noLiveKeyIsSkipped(@ForAll long seed) {
+    void skippingDeletedRangesNeverSkipsALiveKey(@ForAll long seed) {
         new Scenario(seed).run();
     }
 

@@ -20,7 +20,7 @@ class DeadRangesTest {
     }
 
     @Test
-    void eachKeyHasTheHighestSequenceAddedForIt() {
+    void overlappingDeletedRangesKeepTheHighestSequence() {
         Random random = new Random(1);
         DeadRanges ranges = DeadRanges.NONE;
         long[] expected = new long[50];
@@ -37,7 +37,7 @@ class DeadRangesTest {
     }
 
     @Test
-    void memoryIsBoundedAndHeavyRangesStay() {
+    void deletedRangeCacheIsBoundedAndKeepsTheLargestRanges() {
         DeadRanges ranges = DeadRanges.NONE.with(new Span(key(-2), key(-1), 7, 0, 1_000_000));
         for (int i = 0; i < 50_000; i++) {
             ranges = ranges.with(new Span(key(2 * i), key(2 * i + 1), 7, 0, 32));

@@ -54,14 +54,14 @@ class RangeCostTest {
 
     @ParameterizedTest
     @EnumSource
-    void costInTheActiveSegmentDoesNotGrow(Workload workload) {
+    void rangeScanCostStaysConstantInTheActiveSegment(Workload workload) {
         assertFlat(workload, 4 << 20);
     }
 
     /** A live key from the oldest segment costs one seek in each later segment, as in any range. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "DEAD_IN_THE_MIDDLE")
-    void costWithSealedSegmentsDoesNotGrow(Workload workload) {
+    void rangeScanCostStaysConstantWithSealedSegments(Workload workload) {
         assertFlat(workload, 64 << 10);
     }
 

@@ -68,7 +68,7 @@ class RangeFailureTest {
 
     /** The simulated disk poisons released memory, which exposes any use after free. */
     @Test
-    void liveKeysAreReturnedOnceDuringMerges() throws Exception {
+    void rangeScanReturnsEachLiveKeyOnceDuringMerges() throws Exception {
         try (Stave store = Engine.open(disk, OPTIONS, false)) {
             List<String> staying = fill(store);
             AtomicBoolean ended = new AtomicBoolean();
@@ -107,7 +107,7 @@ class RangeFailureTest {
 
     /** A scan falls back from an unreadable hint to the segment, and throws if that is unreadable too. */
     @Test
-    void readErrorNeverSkipsAKey() {
+    void readErrorNeverMakesRangeScanSkipAKey() {
         int failed = 0;
         for (int n = 1; n <= 60; n++) {
             SimulatedDirectory each = new SimulatedDirectory();

@@ -47,7 +47,7 @@ class RangeProperties {
     private record Value(int number, long expiry) {}
 
     @Property(tries = 10, seed = "7", shrinking = ShrinkingMode.OFF)
-    void rangesMatchSortedMaps(@ForAll long seed) throws IOException {
+    void rangeScansMatchASortedMap(@ForAll long seed) throws IOException {
         new Scenario(seed).run();
     }
 

@@ -133,7 +133,7 @@ class RangeTest {
     }
 
     @Test
-    void pageResumesAfterTheLastKey() {
+    void nextPageResumesAfterTheLastKey() {
         put("x", "user/1", "user/2", "user/3", "user/4", "user/5", "user");
         Range users = store.prefix(bytes("user/"));
         assertEquals(List.of("user/3", "user/4", "user/5"), keys(users.after(bytes("user/2"))));
@@ -231,7 +231,7 @@ class RangeTest {
     }
 
     @Test
-    void useAfterCloseThrows() {
+    void rangeCursorThrowsAfterClose() {
         put("a");
         Range all = store.range(null, null);
         Range.Cursor<byte[]> keys = all.keys();

@@ -101,7 +101,7 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void residencyIsRarelyCheckedWhenAllPagesAreWarm() {
+    void pageCacheIsRarelyCheckedWhenAllRecordsAreCached() {
         read(ColdPageLoader.FIRST_CHECKS);
         assertEquals(ColdPageLoader.FIRST_CHECKS, pages.asked, "at first it does not know");
         read(10 * ColdPageLoader.SAMPLE_PERIOD);
@@ -110,7 +110,7 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void onlyTheColdRecordIsLoaded() {
+    void cacheMissLoadsOnlyTheRequestedRecord() {
         pages.resident = false;
         read(1);
         assertEquals(List.of(1000L, 500L), reads);
@@ -137,21 +137,21 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void sampledColdRecordEnablesTheMaximumChecks() {
+    void sampledCacheMissEnablesTheMaximumResidencyChecks() {
         read(ColdPageLoader.FIRST_CHECKS);
         readUntilOneIsFoundCold();
         assertWaryFor(ColdPageLoader.MAX_CHECKS);
     }
 
     @Test
-    void eachColdRecordAddsAFixedNumberOfChecks() {
+    void eachCacheMissAddsAFixedNumberOfResidencyChecks() {
         pages.resident = false;
         read(3);
         assertWaryFor(ColdPageLoader.FIRST_CHECKS + 3 * ColdPageLoader.CHECKS_AFTER_COLD);
     }
 
     @Test
-    void pendingChecksAreCapped() {
+    void residencyChecksAfterCacheMissesAreCapped() {
         pages.resident = false;
         read(1000);
         assertWaryFor(ColdPageLoader.MAX_CHECKS);
@@ -159,7 +159,7 @@ class ColdPageLoaderTest {
 
     /** A thread that went back to sampling between them would miss hundreds for each one it found. */
     @Test
-    void sparseColdRecordsAreAllDetected() {
+    void infrequentCacheMissesAreAllDetected() {
         for (int i = 0; i < 1000; i++) {
             pages.resident = true;
             read(ColdPageLoader.CHECKS_AFTER_COLD - 1);
@@ -174,21 +174,21 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void longRecordIsReadInPieces() {
+    void largeUncachedRecordIsPrefetchedInChunks() {
         pages.resident = false;
         cold.before(directory, segment, 100, 150_000);
         assertEquals(List.of(100L, 65_536L, 65_636L, 65_536L, 131_172L, 18_928L), reads);
     }
 
     @Test
-    void loadingStopsAtEndOfFile() {
+    void prefetchStopsAtEndOfFile() {
         pages.resident = false;
         cold.before(directory, segment, LENGTH - 10, 20);
         assertEquals(4, reads.size(), "what there was, and the end");
     }
 
     @Test
-    void loadErrorIsLeftToTheFollowingRead() {
+    void prefetchIgnoresIoErrors() {
         pages.resident = false;
         directory.fail(FileOp.READ, name -> true, new IOException("Input/output error"));
         read(1);
@@ -199,7 +199,7 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void outOfMemoryStopsFurtherChecks() {
+    void outOfMemoryDisablesResidencyChecks() {
         pages.resident = false;
         directory.rule((act, name, position, length) -> {
             if (act == FileOp.READ) {
@@ -213,7 +213,7 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void everyPointReadLoadsColdRecords() {
+    void everyKindOfPointReadPrefetchesUncachedRecords() {
         GateDirectory cold = new GateDirectory(new SimulatedDirectory());
         cold.resident(false);
         byte[] key = {1};
@@ -244,7 +244,7 @@ class ColdPageLoaderTest {
     /** An update reads its record twice, and only the first read can be cold. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void samplingFindsColdRecordsThatAreEachReadTwice(int phase) {
+    void samplingDetectsCacheMissesWhenEachRecordIsReadTwice(int phase) {
         read(ColdPageLoader.FIRST_CHECKS + phase);
         for (int i = 0; i < ColdPageLoader.SAMPLE_PERIOD; i++) {
             pages.resident = false;
@@ -256,7 +256,7 @@ class ColdPageLoaderTest {
     }
 
     @Test
-    void snapshotRangeAndReadOnlyReadsLoadColdRecords() {
+    void snapshotRangeAndReadOnlyReadsPrefetchUncachedRecords() {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory cold = new GateDirectory(files);
         cold.resident(false);

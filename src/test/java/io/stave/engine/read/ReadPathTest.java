@@ -80,7 +80,7 @@ class ReadPathTest {
     }
 
     @Test
-    void lendsTheValueReadOnlyAndBigEndian() {
+    void readCallbackGetsAReadOnlyBigEndianBuffer() {
         long version = store.put(KEY, VALUE);
         String read = store.read(KEY, (value, v) -> {
             assertEquals(version, v);
@@ -125,7 +125,7 @@ class ReadPathTest {
      * its file deleted.
      */
     @Test
-    void lentValueStaysValidAfterItsRecordIsReplaced() {
+    void callbackBufferStaysValidAfterItsKeyIsOverwritten() {
         byte[] original = random(3000, 1);
         store.put(KEY, original);
         String seen = store.read(KEY, (value, version) -> {
@@ -145,7 +145,7 @@ class ReadPathTest {
     }
 
     @Test
-    void callbacksMayUseTheStoreAndNest() {
+    void readCallbacksMayCallTheStoreAndNest() {
         for (int i = 0; i < 10; i++) {
             store.put(key(i), key(i));
         }
@@ -168,7 +168,7 @@ class ReadPathTest {
     }
 
     @Test
-    void slowCallbackBlocksNothing() throws Exception {
+    void slowReadCallbackBlocksNoOtherOperation() throws Exception {
         store.put(KEY, VALUE);
         AtomicBoolean leave = new AtomicBoolean();
         Background<Boolean> slow = Background.run(() -> store.<Boolean>read(KEY, (value, version) -> {
@@ -189,7 +189,7 @@ class ReadPathTest {
 
     /** Readers never wait for the disk, and writers only for their own fsync (I11). */
     @Test
-    void manifestInstallDoesNotBlockReads() throws Exception {
+    void manifestUpdateDoesNotBlockReads() throws Exception {
         store.put(KEY, VALUE);
         GateDirectory.Gate gate = directory.hold(FileOp.RENAME, "MANIFEST.tmp"::equals);
         store.put(key(0), random(3000, 0));
@@ -217,7 +217,7 @@ class ReadPathTest {
     }
 
     @Test
-    void copiesBelongToTheCaller() {
+    void modifyingAReturnedValueDoesNotAffectTheStore() {
         store.put(KEY, VALUE);
         byte[] first = store.get(KEY);
         Arrays.fill(first, (byte) 0);

@@ -108,7 +108,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void openHandlesMergeAfterManifestIsRead() {
+    void readOnlyOpenSucceedsIfMergeRunsAfterManifestIsRead() {
         write(0, 50);
         markSynced();
         meanwhile(writer::merge);
@@ -119,7 +119,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void refreshHandlesAConcurrentMerge() {
+    void refreshSucceedsDuringAConcurrentMerge() {
         write(0, 50);
         markSynced();
         try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
@@ -162,7 +162,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void openGivesUpIfMergesNeverStop() throws IOException {
+    void readOnlyOpenGivesUpIfMergesKeepReplacingSegments() throws IOException {
         write(0, 50);
         writer.close();
         AtomicInteger generations = new AtomicInteger();
@@ -187,7 +187,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void permanentlyMissingSegmentIsCorruption() throws IOException {
+    void permanentlyMissingSegmentIsReportedAsCorruption() throws IOException {
         write(0, 50);
         writer.close();
         String missing = "0000000000000002.seg";
@@ -198,7 +198,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void truncatedSegmentIsCorruption() throws IOException {
+    void truncatedSegmentIsReportedAsCorruption() throws IOException {
         write(0, 50);
         writer.close();
         Path file = path.resolve("0000000000000002.seg");
@@ -210,7 +210,7 @@ class ReadOnlyRaceTest {
 
     /** With a hint, a damaged record affects only its key, as in a writer; without one, the segment must be scanned. */
     @Test
-    void bitFlipInSealedSegmentIsCorruption() throws IOException {
+    void bitFlipInSealedSegmentIsReportedAsCorruption() throws IOException {
         write(0, Keys.COUNT);
         writer.close();
         flip("0000000000000002.seg", 300);
@@ -232,7 +232,7 @@ class ReadOnlyRaceTest {
     }
 
     @Test
-    void bitFlipBeforeASyncMarkerIsCorruption() throws IOException {
+    void bitFlipInSyncedDataIsReportedAsCorruption() throws IOException {
         writer.put(Keys.key(0), Keys.value(0, 100));
         writer.put(Keys.key(1), Keys.value(1, 100));
         markSynced();
@@ -293,7 +293,7 @@ class ReadOnlyRaceTest {
 
     /** The overlay exposes all new keys. The keydir could not grow, and the next refresh reloads it. */
     @Test
-    void refreshWithoutMemoryIsVisibleAndCompletedLater() {
+    void refreshExposesNewKeysEvenIfKeydirCannotGrow() {
         markSynced();
         markSynced();
         try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
@@ -372,7 +372,7 @@ class ReadOnlyRaceTest {
 
     /** A lent value stays readable although a refresh drops its mapping. */
     @Test
-    void lentValueStaysValidAcrossARefresh() {
+    void callbackBufferStaysValidAcrossARefresh() {
         write(0, 50);
         markSynced();
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {

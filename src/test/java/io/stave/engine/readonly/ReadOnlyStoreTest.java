@@ -98,7 +98,7 @@ class ReadOnlyStoreTest {
     // ---- visibility
 
     @Test
-    void seesDataSyncedBeforeTheOpen() {
+    void readOnlyStoreSeesDataSyncedBeforeItOpened() {
         put("a", "1");
         put("b", "2");
         writer.delete(key("b"));
@@ -119,7 +119,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void lastGroupIsVisibleOnlyOnceMarkedSynced() {
+    void readOnlyStoreSeesLastWriteOnlyAfterItsSyncMarker() {
         put("a", "1");
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {
             assertNull(get(reader, "a"), "nothing in the files tells that it was forced");
@@ -164,7 +164,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void closedStoreIsFullyVisible() {
+    void readOnlyStoreSeesAllWritesOfAClosedStore() {
         put("a", "1");
         put("a", "2");
         writer.close();
@@ -176,7 +176,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void unsyncedWriteIsNeverVisible() {
+    void readOnlyStoreNeverSeesUnsyncedWrites() {
         put("a", "1");
         for (int i = 0; i < 20; i++) {
             writer.put(key("a"), new byte[] {(byte) i}, OS);
@@ -209,7 +209,7 @@ class ReadOnlyStoreTest {
 
     /** The merge drops the old record in favour of the new one, which no sync marker covers yet. */
     @Test
-    void keyWhoseOldRecordWasMergedAwayIsNotMissing() {
+    void keyStaysVisibleAfterMergeDropsItsOldRecord() {
         put("k", "old");
         fill();
         put("x", "1");
@@ -254,7 +254,7 @@ class ReadOnlyStoreTest {
 
     /** Uses a copy of the writer's files, so that any change must come from the reader. */
     @Test
-    void writesNothing() throws IOException {
+    void readOnlyStoreWritesNoFiles() throws IOException {
         for (int i = 0; i < 200; i++) {
             writer.put(Keys.key(i % 12), Keys.value(i, 300));
         }
@@ -299,7 +299,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void takesNoLock() {
+    void readOnlyStoreTakesNoLock() {
         try (ReadOnlyStave first = Stave.openReadOnly(path);
                 ReadOnlyStave second = Stave.openReadOnly(path)) {
             writer.close();
@@ -316,7 +316,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void missingStoreIsNotCreated() throws IOException {
+    void readOnlyOpenDoesNotCreateAMissingStore() throws IOException {
         Path none = path.resolve("none");
         assertThrows(StoreIOException.class, () -> Stave.openReadOnly(none));
         assertFalse(Files.exists(none));
@@ -345,7 +345,7 @@ class ReadOnlyStoreTest {
 
     @Test
     @DisabledOnOs(value = org.junit.jupiter.api.condition.OS.WINDOWS, disabledReason = "deletes mapped files")
-    void replacedStoreIsDetected() throws IOException {
+    void refreshDetectsThatTheStoreWasReplaced() throws IOException {
         put("a", "1");
         writer.close();
         Path copy = copy("copy");
@@ -448,7 +448,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void versionNeverDecreases() {
+    void readOnlyStoreVersionNeverDecreases() {
         for (int i = 0; i < 10; i++) {
             put("k" + i, "v");
         }
@@ -517,7 +517,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void recoveryReportDescribesOpenWithoutRecovery() {
+    void readOnlyOpenReportsThatNothingWasRecovered() {
         put("a", "1");
         fill();
         fill();
@@ -551,7 +551,7 @@ class ReadOnlyStoreTest {
     }
 
     @Test
-    void worksOnAnInterruptedThread() {
+    void readOnlyStoreWorksOnAnInterruptedThread() {
         for (int i = 0; i < 30; i++) {
             writer.put(Keys.key(i % 12), Keys.value(i, 700));
         }

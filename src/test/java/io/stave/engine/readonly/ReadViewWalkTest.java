@@ -50,7 +50,7 @@ class ReadViewWalkTest {
     }
 
     @Test
-    void walkReportsEveryRecordWithItsStatus() {
+    void recordScanReportsEveryRecordWithItsStatus() {
         fill();
         clock.advance(2000);
         List<String> seen = new ArrayList<>();
@@ -80,7 +80,7 @@ class ReadViewWalkTest {
     }
 
     @Test
-    void walkResumesAfterCorruptionUsingTheHint() throws IOException {
+    void recordScanResumesAfterCorruptionUsingTheHint() throws IOException {
         fill();
         Path segment = store.resolve("0000000000000001.seg");
         byte[] file = Files.readAllBytes(segment);
@@ -108,7 +108,7 @@ class ReadViewWalkTest {
     }
 
     @Test
-    void visitorCannotRefreshOrClose() {
+    void scanCallbackCannotRefreshOrCloseTheStore() {
         fill();
         try (ReadOnlyStave reader = Stave.openReadOnly(store, options)) {
             assertThrows(IllegalStateException.class, () -> reader.walk(record -> reader.refresh()));

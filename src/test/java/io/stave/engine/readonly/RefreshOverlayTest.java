@@ -35,7 +35,7 @@ class RefreshOverlayTest {
     }
 
     @Test
-    void otherKeysAreUnknown() {
+    void overlayReportsKeysItDoesNotHoldAsUnknown() {
         assertEquals(Result.UNKNOWN, overlay.find(1, 2, location));
         overlay.put(1, 2, 3, 100, 50, Location.EXPIRY);
         assertEquals(Result.UNKNOWN, overlay.find(1, 3, location));
@@ -48,7 +48,7 @@ class RefreshOverlayTest {
     }
 
     @Test
-    void behavesLikeAMapWhileGrowing() {
+    void overlayBehavesLikeAMapWhileGrowing() {
         Random random = new Random(7);
         Map<Key, String> expected = new HashMap<>();
         for (int i = 0; i < 20_000; i++) {
@@ -73,7 +73,7 @@ class RefreshOverlayTest {
 
     /** Readers see the same before, during and after the copy to the keydir. */
     @Test
-    void applyingToTheKeydirIsInvisibleToReaders() {
+    void flushingOverlayToKeydirDoesNotChangeReadResults() {
         SimulatedDirectory directory = new SimulatedDirectory();
         CompactKeydir keydir = new CompactKeydir(new KeydirMemory(directory, Runnable::run));
         Segment one = segment(1);

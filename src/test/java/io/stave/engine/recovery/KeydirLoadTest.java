@@ -78,7 +78,7 @@ class KeydirLoadTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void writesSnapshotsAndRangesAreCorrectAtEveryStageOfTheLoad(long seed) throws IOException {
+    void writesSnapshotsAndRangesAreCorrectDuringKeydirLoad(long seed) throws IOException {
         random = new Random(seed);
         createStore();
         for (int life = 0; life < 3; life++) {
@@ -106,7 +106,7 @@ class KeydirLoadTest {
     }
 
     @Test
-    void readsAndWritesDoNotCompleteTheLoad() throws IOException {
+    void readsAndWritesDoNotWaitForTheKeydirLoad() throws IOException {
         createStore();
         try (Stave store = openDeferred()) {
             write(store, 30);
@@ -118,7 +118,7 @@ class KeydirLoadTest {
 
     /** The open scans the oldest segment, whose records are then in the keydir before newer ones. */
     @Test
-    void pendingHintWinsOverAnOlderRecordInTheKeydir() throws IOException {
+    void newerRecordInUnloadedHintHidesOlderKeydirEntry() throws IOException {
         createStore();
         assertTrue(disk.delete(HintFile.name(1)));
         try (Stave store = openDeferred()) {
@@ -127,7 +127,7 @@ class KeydirLoadTest {
     }
 
     @Test
-    void mergePlanCountsTheGarbageOfPendingHints() throws IOException {
+    void mergePlanCountsGarbageInHintsNotYetLoaded() throws IOException {
         createStore();
         try (Stave store = openDeferred()) {
             assertTrue(store.planMerge().reclaimableBytes() > 0);
@@ -170,7 +170,7 @@ class KeydirLoadTest {
     }
 
     @Test
-    void mergeAndStatisticsWaitForTheLoad() throws Exception {
+    void mergeAndStatsWaitForTheKeydirLoad() throws Exception {
         createStore();
         GateDirectory directory = new GateDirectory(disk);
         Gate loader = directory.hold(FileOp.READ, name -> name.equals(HintFile.name(1)) && isLoaderThread());
@@ -196,7 +196,7 @@ class KeydirLoadTest {
     }
 
     @Test
-    void closeOfAStoreThatWasOnlyReadWritesOnlyTheManifest() throws IOException {
+    void closeWithoutWritesUpdatesOnlyTheManifest() throws IOException {
         createStore();
         GateDirectory directory = new GateDirectory(disk);
         List<String> written = new ArrayList<>();
@@ -212,7 +212,7 @@ class KeydirLoadTest {
     }
 
     @Test
-    void everyDamagedByteOfAHintCostsOnlyTimeAndIsRepaired() throws IOException {
+    void hintCorruptAtAnyByteIsRebuiltWithoutDataLoss() throws IOException {
         createStore();
         String name = HintFile.name(newestSegment());
         byte[] intact = disk.content(name);
@@ -230,7 +230,7 @@ class KeydirLoadTest {
 
     /** The tombstone is in neither a readable hint nor a readable segment, so the older put must not be served. */
     @Test
-    void damagedHintOfADamagedSegmentStopsTheStoreAndRevivesNoKey() throws IOException {
+    void corruptHintAndSegmentStopTheStoreAndResurrectNoKey() throws IOException {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             store.put(key(0), new byte[10]);
         }
@@ -265,7 +265,7 @@ class KeydirLoadTest {
     }
 
     @Test
-    void truncatedSegmentIsRefusedAtTheOpenAndNothingChanges() throws IOException {
+    void openRejectsTruncatedSegmentAndChangesNothing() throws IOException {
         createStore();
         String name = SegmentNames.segment(1);
         disk.damage(name, Arrays.copyOf(disk.content(name), FileHeader.LENGTH));

@@ -35,7 +35,7 @@ class KeydirSwitchTest {
     }
 
     @Test
-    void eitherKeydirOpensStoreClosedByTheOther() throws IOException {
+    void storeWrittenWithOneKeydirTypeOpensWithTheOther() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
 
         int written = 0;

@@ -75,13 +75,13 @@ class LogTailerTest {
     }
 
     @Test
-    void dataWithoutALaterSyncMarkerIsNotSynced() throws IOException {
+    void tailerTreatsDataAfterLastSyncMarkerAsUnsynced() throws IOException {
         assertArrayEquals(
                 new long[] {NOTHING}, ends(new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2")));
     }
 
     @Test
-    void lastSyncMarkerDeterminesTheEnd() throws IOException {
+    void tailerReadsUpToTheLastSyncMarker() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
         int synced = file.end();
         file.syncMarker().put(3, "c", "3");
@@ -90,7 +90,7 @@ class LogTailerTest {
     }
 
     @Test
-    void nextScanResumesWhereTheLastStopped() throws IOException {
+    void tailerResumesWhereItsLastScanStopped() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         assertArrayEquals(new long[] {NOTHING}, ends(file));
         int first = file.end();
@@ -105,7 +105,7 @@ class LogTailerTest {
     }
 
     @Test
-    void syncMarkerInSuccessorCoversEarlierSegments() throws IOException {
+    void syncMarkerInLaterSegmentCoversEarlierSegments() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
         LogFile second = LogFile.after(first, 2, 3).put(3, "c", "3");
         LogFile third = LogFile.after(second, 3, 4).syncMarker(64).put(4, "d", "4");
@@ -113,7 +113,7 @@ class LogTailerTest {
     }
 
     @Test
-    void preallocatedSegmentIsScannedAgain() throws IOException {
+    void tailerRescansPreallocatedSegmentOnceItIsUsed() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         int synced = first.end();
         first.syncMarker();
@@ -125,7 +125,7 @@ class LogTailerTest {
     }
 
     @Test
-    void emptySegmentIsSkipped() throws IOException {
+    void tailerSkipsEmptySegment() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile empty = LogFile.after(first, 2, 2);
         LogFile third = new LogFile(3, 2, 1, first.end()).syncMarker(64).put(2, "b", "2");
@@ -134,7 +134,7 @@ class LogTailerTest {
 
     /** The marker correctly says that the earlier segments are synced, although the link before it was not. */
     @Test
-    void headerOnlySyncMarkerIsValidWithoutTheLink() throws IOException {
+    void syncMarkerCoversEarlierSegmentsEvenIfLinkIsUnwritten() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         LogFile second =
                 new LogFile(2, 3, 1, 0).raw(20, 0).raw(500, 0).syncMarker(64).put(3, "c", "3");
@@ -145,7 +145,7 @@ class LogTailerTest {
 
     /** Otherwise data that a later segment marks as synced would be exposed after a gap. */
     @Test
-    void nonEmptySegmentWithoutSuccessorLinkIsCorruption() throws IOException {
+    void syncedSegmentWithoutPredecessorLinkIsReportedAsCorruption() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = new LogFile(2, 2, 1, 0).put(2, "b", "2").syncMarker();
         CorruptionException e = assertThrows(CorruptionException.class, () -> ends(first, second));
@@ -154,7 +154,7 @@ class LogTailerTest {
 
     /** A sync marker stays in effect although it is not read again. */
     @Test
-    void syncedEndNeverMovesBack() throws IOException {
+    void syncedOffsetNeverMovesBackwards() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = LogFile.after(first, 2, 2).syncMarker(64).put(2, "b", "2");
         assertArrayEquals(new long[] {first.end(), NOTHING}, ends(first, second));
@@ -162,7 +162,7 @@ class LogTailerTest {
     }
 
     @Test
-    void successorWithoutSyncMarkerProvesNothing() throws IOException {
+    void newSegmentWithoutSyncMarkerDoesNotAdvanceSyncedOffset() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         int synced = first.end();
         first.syncMarker().put(2, "b", "2");
@@ -180,7 +180,7 @@ class LogTailerTest {
     }
 
     @Test
-    void partiallyWrittenRecordIsNotCorruption() throws IOException {
+    void partiallyWrittenRecordIsNotReportedAsCorruption() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int synced = file.end();
         file.syncMarker();
@@ -198,7 +198,7 @@ class LogTailerTest {
 
     /** A failed append is undone, and the records that replace it have different offsets. */
     @Test
-    void scanRestartsAfterAnUndoneAppend() throws IOException {
+    void tailerRescansAfterARolledBackAppend() throws IOException {
         LogFile before = new LogFile(1, 1)
                 .put(1, "a", "1")
                 .syncMarker()
@@ -215,7 +215,7 @@ class LogTailerTest {
     }
 
     @Test
-    void corruptionBeforeSyncMarkerIsFoundOnRead() throws IOException {
+    void corruptionInSyncedDataIsReportedOnReplay() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         int at = new LogFile(1, 1).put(1, "a", "1").end();
         int synced = file.end();
@@ -228,7 +228,7 @@ class LogTailerTest {
     }
 
     @Test
-    void thoroughScanFindsZerosBeforeASyncMarker() throws IOException {
+    void fullScanDetectsZeroedRangeInSyncedData() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         file.raw(40, 0);
         int synced = file.end();
@@ -239,14 +239,14 @@ class LogTailerTest {
     }
 
     @Test
-    void brokenSegmentChainIsCorruption() throws IOException {
+    void wrongPredecessorLinkIsReportedAsCorruption() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = new LogFile(2, 2, 7, 500).syncMarker(64).put(2, "b", "2");
         assertThrows(CorruptionException.class, () -> ends(first, second));
     }
 
     @Test
-    void batchIsSyncedAtomically() throws IOException {
+    void tailerNeverExposesPartOfABatch() throws IOException {
         LogFile file = new LogFile(1, 1).putOfBatch(1, "a", "1").put(2, "b", "2");
         int synced = file.end();
         file.syncMarker().putOfBatch(3, "c", "3");
@@ -264,7 +264,7 @@ class LogTailerTest {
 
     /** A segment that was sealed in the meantime is read from where the tailer left off. */
     @Test
-    void sealedSegmentIsReadToItsLength() throws IOException {
+    void tailerReadsNewlySealedSegmentToItsEnd() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int synced = file.end();
         ends(file.syncMarker().put(2, "b", "2"));

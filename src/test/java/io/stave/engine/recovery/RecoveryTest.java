@@ -154,7 +154,7 @@ class RecoveryTest {
 
     /** The process is killed before it syncs the log, and the power fails after the next process has started. */
     @Test
-    void logIsSyncedBeforeItIsListedAsSealed() throws IOException {
+    void recoverySyncsSegmentBeforeManifestMarksItSealed() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         LogFile log = new LogFile(1, 0).put(1, "a", "1").put(2, "b", "2").saveTo(directory);
         String name = "0000000000000001.seg";
@@ -314,7 +314,7 @@ class RecoveryTest {
     }
 
     @Test
-    void progressIsMonotonicAndCompletesEachPhase() throws IOException {
+    void recoveryProgressIsMonotonicAndCompletesEachPhase() throws IOException {
         record Step(RecoveryProgress.Phase phase, long done, long total) {}
         List<Step> steps = new ArrayList<>();
         RecoveryProgress listener = (phase, done, total) -> steps.add(new Step(phase, done, total));

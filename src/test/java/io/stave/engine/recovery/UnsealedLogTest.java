@@ -53,7 +53,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void intactLogIsKeptUnchanged() throws IOException {
+    void recoveryLeavesAnIntactLogUnchanged() throws IOException {
         LogFile first = new LogFile(1, 5).put(5, "a", "1").syncMarker().tombstone(6, "a");
         LogFile second = LogFile.after(first, 2, 7).syncMarker(64).put(8, "b", "2");
         walk(first, second);
@@ -65,7 +65,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void trailingZerosAreValid() throws IOException {
+    void recoveryAcceptsTrailingZeros() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         ListedSegment sealed = file.sealed();
         walk(file.raw(5000, 0));
@@ -74,7 +74,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void tornRecordIsTruncated() throws IOException {
+    void recoveryTruncatesATornRecord() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         ListedSegment sealed = file.sealed();
         int end = file.end();
@@ -116,7 +116,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void unusedSegmentIsNotReportedAsLostAfterATear() throws IOException {
+    void preallocatedSegmentIsNotReportedLostAfterTornWrite() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         LogFile ahead = new LogFile(2, 1, 1, 0).raw(4000, 0);
         walk(first.damage(first.end() - 1), ahead);
@@ -127,7 +127,7 @@ class UnsealedLogTest {
 
     /** Writes reach the disk in any order, so records after a lost link are not part of the log. */
     @Test
-    void logEndsBeforeASegmentWhoseLinkIsLost() throws IOException {
+    void recoveryTruncatesLogAtSegmentWithoutPredecessorLink() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = new LogFile(2, 2, 1, 0).raw(SegmentLink.LENGTH, 0).put(2, "b", "2");
         LogFile third = LogFile.after(second, 3, 3).put(3, "c", "3");
@@ -141,7 +141,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void lostLinkBeforeASyncMarkerIsCorruption() {
+    void missingLinkInSyncedSegmentIsReportedAsCorruption() {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = new LogFile(2, 2, 1, 0)
                 .raw(SegmentLink.LENGTH, 0)
@@ -154,7 +154,7 @@ class UnsealedLogTest {
 
     /** Its first append failed and it was about to be dropped, so its link was never synced. */
     @Test
-    void emptySegmentIsSkipped() throws IOException {
+    void recoverySkipsEmptySegment() throws IOException {
         for (boolean linked : new boolean[] {true, false}) {
             LogFile first = new LogFile(1, 1).put(1, "a", "1");
             LogFile empty = linked ? LogFile.after(first, 2, 2) : new LogFile(2, 2, 1, 0);
@@ -175,7 +175,7 @@ class UnsealedLogTest {
      * the loss.
      */
     @Test
-    void segmentShorterThanItsSuccessorsLinkIsTorn() throws IOException {
+    void recoveryDetectsLostTailFromLengthInNextSegment() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         ListedSegment kept = first.sealed();
         LogFile second = new LogFile(2, 3, 1, first.end() + 22).put(3, "c", "3");
@@ -187,7 +187,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void bytesBeyondTheLinkedLengthAreIgnored() throws IOException {
+    void bytesBeyondLengthRecordedInNextSegmentAreIgnored() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         ListedSegment kept = first.sealed();
         LogFile second = LogFile.after(first, 2, 3).put(3, "c", "3");
@@ -199,7 +199,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void tearBeforeASyncMarkerIsCorruption() throws IOException {
+    void badRecordBeforeASyncMarkerIsReportedAsCorruption() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int damaged = file.end() - 1;
         file.syncMarker().put(2, "b", "2").damage(damaged);
@@ -224,7 +224,7 @@ class UnsealedLogTest {
 
     /** The record was appended during an fsync, and that fsync's marker after it. */
     @Test
-    void syncMarkerEndingAtTheTearDoesNotCoverIt() throws IOException {
+    void tornRecordStartingAtTheSyncedOffsetIsTruncated() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1");
         int forced = file.end();
         file.put(2, "torn", "2");
@@ -237,7 +237,7 @@ class UnsealedLogTest {
 
     /** A merge records the synced length in the MANIFEST, since no sync marker may cover it yet. */
     @Test
-    void tearWithinManifestSyncedLengthIsCorruption() throws IOException {
+    void badRecordWithinManifestSyncedLengthFailsRecovery() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         int forced = first.end();
         first.put(2, "b", "2").damage(forced + 1).saveTo(directory);
@@ -251,7 +251,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void lostTailWithinManifestSyncedLengthIsCorruption() throws IOException {
+    void lostTailWithinManifestSyncedLengthFailsRecovery() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         first.saveTo(directory);
         long forced = first.end() + 30L;
@@ -260,7 +260,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void tearIsCorruptionIfManifestMarksLaterSegmentSynced() throws IOException {
+    void badRecordFailsRecoveryIfManifestMarksLaterSegmentSynced() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         first.damage(first.end() - 1).saveTo(directory);
         LogFile second = LogFile.after(first, 2, 2).put(2, "b", "2");
@@ -271,7 +271,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void tearIsCorruptionIfLaterSegmentHasSyncMarker() throws IOException {
+    void badRecordFailsRecoveryIfLaterSegmentHasSyncMarker() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         first.damage(first.end() - 1);
         LogFile second = LogFile.after(first, 2, 2).put(2, "b", "2");
@@ -281,14 +281,14 @@ class UnsealedLogTest {
     }
 
     @Test
-    void lostTailIsCorruptionIfLaterSegmentHasSyncMarker() throws IOException {
+    void lostTailFailsRecoveryIfLaterSegmentHasSyncMarker() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         LogFile second = new LogFile(2, 3, 1, first.end() + 30).syncMarker(64).put(3, "b", "2");
         assertThrows(CorruptionException.class, () -> walk(first, second));
     }
 
     @Test
-    void decreasingSequenceEndsTheLog() throws IOException {
+    void recoveryTruncatesLogAtADecreasingSequenceNumber() throws IOException {
         LogFile file = new LogFile(1, 1).put(5, "a", "1");
         ListedSegment kept = file.sealed();
         walk(file.put(4, "b", "2"));
@@ -298,7 +298,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void recordBelowTheBaseSequenceIsStale() throws IOException {
+    void recoveryDropsRecordBelowSegmentsBaseSequence() throws IOException {
         walk(new LogFile(1, 10).put(9, "a", "1"));
         assertEquals(List.of(), log.kept());
         assertEquals(List.of(1L), ids(log.dropped()));
@@ -315,7 +315,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void completeBatchIsKept() throws IOException {
+    void recoveryKeepsACompleteBatch() throws IOException {
         LogFile file = new LogFile(1, 1).putOfBatch(2, "b", "2").put(3, "c", "3");
         walk(file);
         assertEquals(List.of(file.sealed()), log.kept());
@@ -334,7 +334,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void missingListedSegmentIsCorruption() throws IOException {
+    void missingSegmentListedInManifestFailsRecovery() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").saveTo(directory);
         LogFile second = LogFile.after(first, 2, 2);
         CorruptionException e =
@@ -344,7 +344,7 @@ class UnsealedLogTest {
     }
 
     @Test
-    void invalidHeaderOfListedSegmentIsCorruption() {
+    void invalidHeaderOfSegmentInManifestFailsRecovery() {
         assertThrows(
                 CorruptionException.class,
                 () -> walk(new LogFile(1, 1).put(1, "a", "1").damage(40)));

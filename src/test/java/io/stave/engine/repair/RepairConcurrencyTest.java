@@ -62,7 +62,7 @@ class RepairConcurrencyTest {
     }
 
     @Test
-    void concurrentlyMergedSegmentsAreNotCorruption() throws IOException {
+    void concurrentlyMergedSegmentsAreNotReportedAsCorruption() throws IOException {
         open(4096);
         AtomicInteger times = meanwhile(FileOp.OPEN, writer::merge);
         assertEquals(List.of(), Repair.plan(files).damages());
@@ -98,7 +98,7 @@ class RepairConcurrencyTest {
     }
 
     @Test
-    void concurrentAppendsAreNotCorruption() throws IOException {
+    void concurrentAppendsAreNotReportedAsCorruption() throws IOException {
         open(1 << 20);
         AtomicInteger times = meanwhile(FileOp.READ, () -> {
             put(7);
@@ -110,7 +110,7 @@ class RepairConcurrencyTest {
     }
 
     @Test
-    void concurrentRollsAndMergesAreNotCorruption() throws IOException {
+    void concurrentRollsAndMergesAreNotReportedAsCorruption() throws IOException {
         open(4096);
         AtomicInteger number = new AtomicInteger();
         AtomicInteger times = meanwhile(FileOp.OPEN, () -> {

@@ -80,7 +80,7 @@ class RepairLogTest {
     }
 
     @Test
-    void intactRecordsOfTheLastSyncedBatchAreKept() throws IOException {
+    void repairKeepsIntactRecordsOfTheLastSyncedBatch() throws IOException {
         LogFile log = new LogFile(1, 1).put(1, "a", "1").syncMarker();
         log.putOfBatch(2, "b", "2").putOfBatch(3, "c", "3").put(4, "d", "4");
         log.damage(log.end() - 1).syncMarker();
@@ -88,7 +88,7 @@ class RepairLogTest {
     }
 
     @Test
-    void recordsAfterATearAreNotResurrected() throws IOException {
+    void repairDoesNotResurrectRecordsAfterATornWrite() throws IOException {
         for (boolean corrupt : List.of(false, true)) {
             LogFile log = new LogFile(1, 1).put(1, "a", "1");
             int synced = log.end() - 1;
@@ -103,7 +103,7 @@ class RepairLogTest {
     }
 
     @Test
-    void segmentsAfterATearAreNotResurrected() throws IOException {
+    void repairDoesNotResurrectSegmentsAfterATornWrite() throws IOException {
         for (boolean corrupt : List.of(false, true)) {
             LogFile first = new LogFile(1, 1).put(1, "a", "1");
             int synced = first.end() - 1;
@@ -128,7 +128,7 @@ class RepairLogTest {
 
     /** Zeros where the successor's link says there were records: a hole that looks like a valid end. */
     @Test
-    void recordsAfterAHoleAreNotResurrected() throws IOException {
+    void repairDoesNotResurrectRecordsAfterAGapInTheLog() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1");
         first.damage(first.end() - 1).syncMarker().put(2, "b", "2");
         LogFile second = new LogFile(2, 4, 1, first.end() + 22).put(4, "d", "4");
@@ -136,7 +136,7 @@ class RepairLogTest {
     }
 
     @Test
-    void incompleteUnsyncedBatchIsDropped() throws IOException {
+    void repairDropsIncompleteUnsyncedBatch() throws IOException {
         LogFile log = new LogFile(1, 1).put(1, "a", "1");
         log.damage(log.end() - 1).syncMarker().put(2, "b", "2").putOfBatch(3, "c", "3");
         assertEquals("b", repaired(store(log.raw(50, 0))));
@@ -154,7 +154,7 @@ class RepairLogTest {
 
     /** The synced length in the MANIFEST is equivalent to a sync marker. */
     @Test
-    void recordsWithinManifestSyncedLengthAreKept() throws IOException {
+    void repairKeepsRecordsWithinManifestSyncedLength() throws IOException {
         LogFile log = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         log.damage(log.end() - 1).put(3, "c", "3");
         int forced = log.end();
@@ -167,7 +167,7 @@ class RepairLogTest {
 
     /** A header records where the previous segment ended; without it, only the sequences show that. */
     @Test
-    void segmentWithCorruptHeaderContinuesItsPredecessor() throws IOException {
+    void repairKeepsSegmentWithBadHeaderIfSequencesAreContiguous() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
         LogFile second = LogFile.after(first, 2, 3).put(3, "c", "3").put(4, "d", "4");
         second.damage(second.end() - 1).damage(20);
@@ -179,7 +179,7 @@ class RepairLogTest {
      * record's own zeros.
      */
     @Test
-    void lastRecordEndingInZerosIsKeptIfLengthIsUnknown() throws IOException {
+    void repairKeepsLastRecordEndingInZerosIfLengthIsUnknown() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "lost", "0");
         int lost = first.end();
         first.damage(lost - 1).put(2, "a", "1").put(3, "b", "\0".repeat(50));
@@ -194,14 +194,14 @@ class RepairLogTest {
     }
 
     @Test
-    void segmentWithCorruptHeaderIsDroppedAfterAHole() throws IOException {
+    void repairDropsSegmentWithBadHeaderAfterASequenceGap() throws IOException {
         LogFile first = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
         LogFile second = new LogFile(2, 4, 1, first.end() + 22).put(4, "d", "4");
         assertEquals("a b", repaired(store(first.raw(100, 0), second.damage(20))));
     }
 
     @Test
-    void missingSegmentEndsLogUnlessALaterOneIsSynced() throws IOException {
+    void repairStopsAtMissingSegmentUnlessALaterOneIsSynced() throws IOException {
         for (boolean synced : List.of(false, true)) {
             LogFile first = new LogFile(1, 1).put(1, "a", "1").syncMarker().put(2, "b", "2");
             LogFile second = LogFile.after(first, 2, 3).put(3, "c", "3");

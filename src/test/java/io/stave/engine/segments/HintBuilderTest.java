@@ -80,7 +80,7 @@ class HintBuilderTest {
 
     /** A merge output holds records in any order. */
     @Test
-    void orderInTheFileDoesNotMatter() throws IOException, BadHintException {
+    void hintHoldsNewestRecordRegardlessOfFileOrder() throws IOException, BadHintException {
         LogFile file = new LogFile(1, 0)
                 .put(9, "a", "new")
                 .put(3, "a", "old")
@@ -169,7 +169,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void onePassSufficesForUniqueKeys() throws IOException, BadHintException {
+    void hintIsBuiltInOnePassIfKeysAreUnique() throws IOException, BadHintException {
         LogFile file = new LogFile(1, 0).put(9, "a", "new").put(3, "b", "old").tombstone(5, "c");
         file.saveTo(directory);
         new HintBuilder(directory, HASH).build(file.sealed());
@@ -181,7 +181,7 @@ class HintBuilderTest {
 
     /** A complete buffer is exact, so the hint is built without opening the segment. */
     @Test
-    void bufferedEntriesYieldSameHintWithoutAScan() throws IOException, BadHintException {
+    void hintBuiltFromMemoryMatchesHintBuiltByScan() throws IOException, BadHintException {
         Random random = new Random(9);
         for (int round = 1; round <= 20; round++) {
             LogFile file = new LogFile(round, 1);
@@ -214,7 +214,7 @@ class HintBuilderTest {
 
     /** The buffer tracks which records are superseded. Once it is discarded, that information must be ignored. */
     @Test
-    void discardedBufferDoesNotAffectSupersededRecords() throws IOException {
+    void hintIsCorrectAfterItsInMemoryBufferIsDiscarded() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2");
         int third = file.end();
         file.put(3, "a", "3");
@@ -254,7 +254,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void bufferIsDiscardedIfSupersedeCannotAllocate() {
+    void hintBufferIsDiscardedIfOverwriteTrackingCannotAllocate() {
         HintBuffer notes = new HintBuffer(directory);
         note(notes, 1, 1, 64, 24, "a");
         directory.failAt(1, Fault.EIO);
@@ -269,7 +269,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void bufferIsDiscardedAboveItsMemoryLimit() {
+    void hintBufferIsDiscardedAboveItsMemoryLimit() {
         HintBuffer notes = new HintBuffer(directory);
         String key = "k".repeat(60_000);
         int fit = 2 * HintBuffer.MAX_BYTES / (128 << 10); // two per chunk
@@ -288,7 +288,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void bufferIsDiscardedIfAllocationFails() {
+    void hintBufferIsDiscardedIfAllocationFails() {
         HintBuffer notes = new HintBuffer(directory);
         directory.failAt(1, Fault.EIO);
         note(notes, 1, 1, 64, 24, "a");
@@ -301,7 +301,7 @@ class HintBuilderTest {
 
     /** Propagating the error would stop the store, since the record is already appended. */
     @Test
-    void bufferIsDiscardedOnOutOfMemoryError() {
+    void hintBufferIsDiscardedOnOutOfMemoryError() {
         GateDirectory full = new GateDirectory(directory);
         HintBuffer notes = new HintBuffer(full);
         String key = "k".repeat(60_000);
@@ -348,7 +348,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void buildCanBeCancelled() throws IOException {
+    void hintBuildCanBeCancelled() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").put(2, "b", "2").saveTo(directory);
         int stopped = 0;
         boolean made;
@@ -364,7 +364,7 @@ class HintBuilderTest {
     }
 
     @Test
-    void failedBuildLeavesNothingBehind() throws IOException {
+    void failedHintBuildLeavesNoFileBehind() throws IOException {
         LogFile file = new LogFile(1, 1).put(1, "a", "1").saveTo(directory);
         HintBuilder builder = new HintBuilder(directory, HASH);
         long failures;

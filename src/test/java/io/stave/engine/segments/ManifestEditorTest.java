@@ -64,7 +64,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void idsAreReservedInBlocks() {
+    void segmentIdsAreReservedInBlocks() {
         int before = directory.operations();
         manifestEditor.newFileId();
         manifestEditor.newFileId();
@@ -79,14 +79,14 @@ class ManifestEditorTest {
     }
 
     @Test
-    void sequencesAreReservedOnDiskBeforeUse() throws IOException {
+    void sequenceNumbersAreReservedOnDiskBeforeUse() throws IOException {
         manifestEditor.raiseSequenceCeiling(1000);
         assertTrue(manifestEditor.sequenceCeiling() >= 1000 + ManifestEditor.SEQUENCE_BLOCK);
         assertEquals(manifestEditor.sequenceCeiling(), onDisk().sequenceCeiling());
     }
 
     @Test
-    void ceilingStaysAMarginAheadOfIssuedSequences() throws IOException {
+    void reservedSequenceLimitStaysAheadOfIssuedSequences() throws IOException {
         manifestEditor.raiseSequenceCeiling(1000);
         long ceiling = manifestEditor.sequenceCeiling();
         int before = directory.operations();
@@ -98,7 +98,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void fullDiskFailsOnlyAfterHalfTheMarginIsUsed() {
+    void sequenceReservationToleratesFullDiskUntilHalfIsUsed() {
         manifestEditor.raiseSequenceCeiling(1000);
         long ceiling = manifestEditor.sequenceCeiling();
         directory.failFrom(1, Fault.ENOSPC);
@@ -113,7 +113,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void editsAreDurableOnReturn() throws IOException {
+    void manifestEditsAreDurableOnReturn() throws IOException {
         manifestEditor.addActive(1, 10);
         assertEquals(List.of(ListedSegment.active(LogFile.STORE, 1, 10)), onDisk().segments());
         ListedSegment sealed = ListedSegment.sealed(LogFile.STORE, 1, 500, 42, 10, 20);
@@ -152,7 +152,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void cleanCloseReleasesUnusedReservations() throws IOException {
+    void cleanCloseReleasesUnusedIdsAndSequenceNumbers() throws IOException {
         manifestEditor.raiseSequenceCeiling(1000);
         manifestEditor.newFileId();
         manifestEditor.closeCleanly(77);
@@ -161,7 +161,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void editOnFullDiskHasNoEffectAndStoreContinues() throws IOException {
+    void manifestEditOnFullDiskHasNoEffectAndStoreContinues() throws IOException {
         directory.failAt(1, Fault.ENOSPC.on(Fault.Call.WRITE));
         assertThrows(StoreFullException.class, () -> manifestEditor.addActive(1, 10));
         assertFalse(health.failed());
@@ -172,7 +172,7 @@ class ManifestEditorTest {
     }
 
     @Test
-    void definiteFailureHasNoEffectAndStoreContinues() {
+    void cleanlyFailedManifestEditDoesNotStopTheStore() {
         directory.failAt(1, Fault.EIO.on(Fault.Call.CREATE));
         assertThrows(StoreIOException.class, () -> manifestEditor.addActive(1, 10));
         assertFalse(health.failed());
@@ -216,7 +216,7 @@ class ManifestEditorTest {
 
     /** A crash could then leave either MANIFEST, so no file that either lists may be deleted. */
     @Test
-    void editWithUncertainOutcomeStopsTheStore() {
+    void manifestEditWithUnknownOutcomeStopsTheStore() {
         for (Fault fault : List.of(
                 Fault.EIO.on(Fault.Call.FORCE),
                 Fault.EIO.on(Fault.Call.RENAME),

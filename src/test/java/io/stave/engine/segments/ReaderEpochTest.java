@@ -29,7 +29,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void freesWhenNoReaderIsActive() {
+    void retiredResourceIsFreedWhenNoReaderIsActive() {
         epoch.retire(freed::incrementAndGet);
         assertEquals(0, reclaimAll());
         assertEquals(1, freed.get());
@@ -38,7 +38,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void freesNothingWhileAnEarlierReaderIsActive() {
+    void retiredResourceIsKeptWhileAnEarlierReaderIsActive() {
         int slot = epoch.enter();
         epoch.retire(freed::incrementAndGet);
         assertEquals(1, reclaimAll());
@@ -49,7 +49,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void failingActionDoesNotBlockOtherFrees() {
+    void failingCleanupDoesNotBlockOtherCleanups() {
         IllegalStateException failure = new IllegalStateException("not freed");
         epoch.retire(() -> {
             throw failure;
@@ -76,7 +76,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void oldReaderDelaysAllLaterRetirements() {
+    void longRunningReaderDelaysAllLaterReclamation() {
         int old = epoch.enter();
         for (int i = 0; i < 10; i++) {
             epoch.retire(freed::incrementAndGet);
@@ -90,7 +90,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void readersNest() {
+    void nestedReadersDelayReclamationUntilBothExit() {
         int outer = epoch.enter();
         int inner = epoch.enter();
         epoch.retire(freed::incrementAndGet);
@@ -101,7 +101,7 @@ class ReaderEpochTest {
     }
 
     @Test
-    void freesInTheOrderOfRetirement() {
+    void resourcesAreFreedInTheOrderTheyWereRetired() {
         List<Integer> order = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
             int number = i;

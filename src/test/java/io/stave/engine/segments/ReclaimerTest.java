@@ -96,7 +96,7 @@ class ReclaimerTest {
     }
 
     @Test
-    void closeFreesEverything() {
+    void closeFreesAllRetiredResources() {
         AtomicInteger freed = new AtomicInteger();
         Reclaimer reclaimer = reclaimer(false);
         for (int i = 0; i < 100; i++) {

@@ -70,7 +70,7 @@ class StoreLockTest {
 
     /** If the lock is free, or its holder has not installed its own MANIFEST yet, nothing can be appending. */
     @Test
-    void logIsAbandonedUntilASuccessorHasInstalledAManifest() throws IOException {
+    void logHasNoWriterUntilNewLockHolderWritesItsManifest() throws IOException {
         Manifest left = Manifest.first(new StoreId(1, 2), new StoreSecret(3, 4));
         ManifestFile.install(directory, left);
         assertTrue(StoreLock.isAbandoned(directory, left, true));
@@ -85,7 +85,7 @@ class StoreLockTest {
     }
 
     @Test
-    void rejectedOpenerDoesNotChangeTheOwnerFile() throws IOException {
+    void failedLockAttemptDoesNotChangeTheOwnerFile() throws IOException {
         try (StoreLock lock = StoreLock.acquire(directory)) {
             byte[] owner = directory.content("OWNER");
             assertThrows(StoreLockedException.class, () -> StoreLock.acquire(directory));

@@ -72,7 +72,7 @@ class SnapshotDamageTest {
 
     /** An entry that fails for lack of memory is returned by the next attempt. */
     @Test
-    void entryIsNotSkippedAfterAFailedAttempt() {
+    void cursorRetriesTheSameEntryAfterOutOfMemory() {
         fill();
         try (Snapshot snapshot = store.snapshot()) {
             AtomicInteger shown = new AtomicInteger();
@@ -132,7 +132,7 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void corruptionIsReportedUntilSkipped() throws IOException {
+    void cursorKeepsThrowingUntilCorruptionIsSkipped() throws IOException {
         fill();
         damage(segment(1), offset(3) + 100);
         try (Snapshot snapshot = store.snapshot()) {
@@ -175,7 +175,7 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void restOfSegmentIsSkippedWithoutAHint() throws IOException {
+    void skippingCorruptionWithoutAHintSkipsRestOfSegment() throws IOException {
         fill();
         damage(segment(1), offset(3));
         directory.delete("0000000000000001.hint");
@@ -189,7 +189,7 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void restOfActiveSegmentIsSkipped() throws IOException {
+    void skippingCorruptionInActiveSegmentSkipsTheRestOfIt() throws IOException {
         fill();
         damage(segment(3), LINK + offset(2));
         try (Snapshot snapshot = store.snapshot()) {
@@ -200,7 +200,7 @@ class SnapshotDamageTest {
     }
 
     @Test
-    void skipDamageThrowsWithoutCorruption() {
+    void skipDamageThrowsIfCursorIsNotAtACorruptRecord() {
         fill();
         try (Snapshot snapshot = store.snapshot()) {
             Cursor<Entry> entries = snapshot.entries();
@@ -215,7 +215,7 @@ class SnapshotDamageTest {
      * must not guess, and only that one record is affected.
      */
     @Test
-    void corruptMergeCopySkipsOnlyTheAffectedRecord() throws IOException {
+    void corruptRecordInMergeOutputHidesOnlyOneSnapshotEntry() throws IOException {
         fill();
         put(1);
         try (Snapshot snapshot = store.snapshot()) {

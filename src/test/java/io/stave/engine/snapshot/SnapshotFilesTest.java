@@ -152,7 +152,7 @@ class SnapshotFilesTest {
 
     /** Even if no record on disk has that version any more. */
     @Test
-    void versionIsThatOfTheLastWrite() {
+    void snapshotVersionIsThatOfTheLastWrite() {
         fill(3, 10);
         for (int i = 0; i < 3; i++) {
             store.delete(key(i));
@@ -197,7 +197,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void entriesAreReadSequentiallyOnceWithoutMappings() {
+    void snapshotScanReadsFilesOnceSequentiallyWithoutMmap() {
         reopen(4 << 20);
         fill(200, 64 * 1024);
         fill(50, 32 * 1024); // superseded records are skipped without reading the newer ones
@@ -278,7 +278,7 @@ class SnapshotFilesTest {
 
     /** The next cursor reuses a closed cursor's window, so a paging client costs only one. */
     @Test
-    void pagedScansShareOneReadWindow() {
+    void pagedScansShareOneReadBuffer() {
         reopen(1 << 20);
         fill(400, 1000);
         try (Snapshot snapshot = store.snapshot()) {

@@ -99,7 +99,7 @@ class SnapshotInMergeTest {
      * the others still point to the inputs, which are what a snapshot captures.
      */
     @Test
-    void snapshotOpenedDuringRepointingSeesEachKeyOnce() throws Exception {
+    void snapshotOpenedWhileMergeUpdatesKeydirSeesEachKeyOnce() throws Exception {
         for (int round = 0; round < 2; round++) {
             for (int i = 0; i < KEYS; i++) {
                 put(i, 400);

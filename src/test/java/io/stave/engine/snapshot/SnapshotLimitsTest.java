@@ -118,7 +118,7 @@ class SnapshotLimitsTest {
     }
 
     @Test
-    void snapshotOverItsLimitFailsWithoutAffectingOthers() throws IOException {
+    void snapshotOverItsMemoryLimitFailsWithoutAffectingOthers() throws IOException {
         put(0, 40_000, 20);
         AtomicInteger tables = countTables();
         Snapshot snapshot = store.snapshot();
@@ -166,7 +166,7 @@ class SnapshotLimitsTest {
      * succeeds.
      */
     @Test
-    void unreadableCopyNeededBySnapshotDoesNotFailWrites() {
+    void unreadableMergeOutputFailsSnapshotButNotWrites() {
         Snapshot snapshot = snapshotOfMergedKeys();
         directory.rule((act, name, position, length) -> {
             if (act == FileOp.TOUCH && GateDirectory.segment(name)) {
@@ -178,7 +178,7 @@ class SnapshotLimitsTest {
     }
 
     @Test
-    void corruptCopyNeededBySnapshotDoesNotFailWrites() throws IOException {
+    void corruptMergeOutputFailsSnapshotButNotWrites() throws IOException {
         Snapshot snapshot = snapshotOfMergedKeys();
         for (SegmentStats segment : store.stats().segments()) {
             byte[] content = disk.content(segment.fileName());

@@ -105,7 +105,7 @@ class SnapshotTest {
     }
 
     @Test
-    void seesOnlyEarlierWrites() {
+    void snapshotSeesOnlyEarlierWrites() {
         long first = store.put(key("a"), key("1"));
         store.put(key("b"), key("2"));
         long last = store.delete(key("b"));
@@ -118,7 +118,7 @@ class SnapshotTest {
     }
 
     @Test
-    void seesKeysDeletedLater() {
+    void snapshotStillSeesKeysDeletedLater() {
         long first = store.put(key("a"), key("1"));
         store.put(key("b"), key("2"));
         store.delete(key("b"));
@@ -139,7 +139,7 @@ class SnapshotTest {
     }
 
     @Test
-    void prefixSelectsKeys() {
+    void prefixScanReturnsOnlyMatchingKeys() {
         for (String key : List.of("a", "ab", "abc", "abd", "b", "aÿ")) {
             store.put(key(key), NONE);
         }
@@ -153,7 +153,7 @@ class SnapshotTest {
     }
 
     @Test
-    void prefixMayBeChangedAfterTheCall() {
+    void modifyingThePrefixArrayDoesNotAffectTheScan() {
         store.put(key("a"), NONE);
         try (Snapshot snapshot = store.snapshot()) {
             byte[] prefix = key("a");
@@ -165,7 +165,7 @@ class SnapshotTest {
 
     /** Covers positions taken before and after looking ahead, over keys and entries, and as text or not. */
     @Test
-    void everyPositionCanBeResumed() {
+    void snapshotScanCanResumeFromEveryPosition() {
         fill(20);
         store.delete(key("key3"));
         store.put(key("key5"), new byte[600]);
@@ -198,7 +198,7 @@ class SnapshotTest {
     }
 
     @Test
-    void positionsOfOtherSnapshotsAreRejected() {
+    void cursorPositionOfAnotherSnapshotIsRejected() {
         fill(20);
         try (Snapshot snapshot = store.snapshot()) {
             Cursor<byte[]> keys = snapshot.keys();
@@ -222,7 +222,7 @@ class SnapshotTest {
     }
 
     @Test
-    void useAfterCloseThrows() {
+    void snapshotThrowsAfterClose() {
         fill(20);
         Snapshot snapshot = store.snapshot();
         Cursor<Entry> fresh = snapshot.entries();
@@ -300,7 +300,7 @@ class SnapshotTest {
 
     /** A stopped store stays readable, so its data can be rescued key by key. */
     @Test
-    void stoppedStoreCanBeScanned() {
+    void storeCanBeScannedAfterAFatalError() {
         fill(20);
         try (Snapshot before = store.snapshot()) {
             directory.fail(FileOp.FORCE, GateDirectory::segment, new IOException("Input/output error"));
@@ -318,7 +318,7 @@ class SnapshotTest {
      * whole batch (I5).
      */
     @Test
-    void batchIsFullyVisibleIfStoreStopsWhilePublishing() {
+    void batchIsFullyVisibleIfStoreFailsWhileApplyingIt() {
         fill(20);
         int count = 60_000;
         Batch batch = new Batch();

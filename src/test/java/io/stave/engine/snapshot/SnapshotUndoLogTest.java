@@ -22,7 +22,7 @@ class SnapshotUndoLogTest {
     private final Location entry = new Location();
 
     @Test
-    void identifiesRecordByLocation() {
+    void undoLogIdentifiesRecordByLocation() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, NO_LIMIT);
         assertFalse(undoLog.find(1, 2, entry));
         undoLog.recordLocation(1, 2, -7, Integer.MAX_VALUE);
@@ -34,7 +34,7 @@ class SnapshotUndoLogTest {
     }
 
     @Test
-    void identifiesRecordBySequenceAtAnyLocation() {
+    void undoLogIdentifiesRecordBySequenceAtAnyLocation() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, NO_LIMIT);
         for (long sequence : new long[] {1, Integer.MAX_VALUE, 1L << 31, 1L << 32, 1L << 62, Long.MAX_VALUE}) {
             undoLog.recordSequence(1, 2, sequence);
@@ -50,7 +50,7 @@ class SnapshotUndoLogTest {
 
     /** Checks the numbers stated in the docs and the Javadoc. */
     @Test
-    void memoryPerKeyStaysWithinBounds() {
+    void undoLogMemoryPerKeyStaysWithinBounds() {
         SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, NO_LIMIT);
         Random random = new Random(1);
         double most = 0;
@@ -74,7 +74,7 @@ class SnapshotUndoLogTest {
     }
 
     @Test
-    void staysWithinItsLimitAndKeepsExistingEntries() {
+    void fullUndoLogStaysWithinItsLimitAndKeepsItsEntries() {
         for (long limit : new long[] {64 << 10, 1 << 20, 3_000_000}) {
             SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, limit);
             Random random = new Random(limit);
@@ -94,7 +94,7 @@ class SnapshotUndoLogTest {
 
     /** A resize briefly holds both tables, which must stay within the limit too. */
     @Test
-    void staysWithinItsLimitWhileResizing() {
+    void undoLogStaysWithinItsMemoryLimitWhileResizing() {
         long[] used = new long[2];
         TableMemory counted = new TableMemory() {
             @Override

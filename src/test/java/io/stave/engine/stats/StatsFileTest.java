@@ -88,7 +88,7 @@ class StatsFileTest {
     }
 
     @Test
-    void fileIsUpdatedAsTheStoreChanges() {
+    void statsFileIsUpdatedAsTheStoreChanges() {
         Instant before = Instant.now();
         try (Stave store = Stave.open(path, OPTIONS)) {
             awaitFigure("keys", "0");
@@ -113,7 +113,7 @@ class StatsFileTest {
     }
 
     @Test
-    void elapsedTimeAloneDoesNotChangeTheValues() {
+    void elapsedTimeAloneDoesNotChangeThePublishedStats() {
         try (Stave store = Stave.open(path, OPTIONS)) {
             Stats stats = store.stats();
             assertEquals(StatsText.values(stats), StatsText.values(later(stats, 0)));
@@ -140,7 +140,7 @@ class StatsFileTest {
     }
 
     @Test
-    void closeRemovesTheFile() throws IOException {
+    void closeRemovesTheStatsFile() throws IOException {
         try (Stave store = Stave.open(path, OPTIONS)) {
             awaitFigure("keys", "0");
             assertEquals(0, store.stats().keys());
@@ -155,7 +155,7 @@ class StatsFileTest {
     }
 
     @Test
-    void staleFilesFromACrashAreReplaced() throws IOException {
+    void staleStatsFilesFromACrashAreReplaced() throws IOException {
         Files.writeString(file(), "stave-stats 1\nkeys 77\nend\n");
         Files.writeString(path.resolve("STATS.tmp"), "stave-st");
         try (Stave store = Stave.open(path, OPTIONS)) {
@@ -165,7 +165,7 @@ class StatsFileTest {
     }
 
     @Test
-    void fileIsNotUpdatedIfSpaceIsReserved() throws IOException {
+    void statsFileIsNotUpdatedIfOnlyReservedSpaceIsLeft() throws IOException {
         AtomicInteger asked = new AtomicInteger();
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, true)) {

@@ -177,7 +177,7 @@ class AppendFailureTest {
     }
 
     @Test
-    void failedUndoOfAnAppendStopsTheStore() throws IOException {
+    void failedRollbackOfAnAppendStopsTheStore() throws IOException {
         store.put(key(1), VALUE);
         byte[] large = new byte[600_000];
         Arrays.fill(large, (byte) 1); // zeros would leave nothing to undo
@@ -242,7 +242,7 @@ class AppendFailureTest {
     }
 
     @Test
-    void rejectionBasedOnFailedAppendIsReevaluated() throws Exception {
+    void putIfAbsentSucceedsIfConflictingPendingPutFails() throws Exception {
         GateDirectory.Gate gate = directory.hold(FileOp.WRITE, GateDirectory::segment);
         failNextWrite(full());
         Background<Long> failing = Background.run(() -> store.put(key(1), VALUE));

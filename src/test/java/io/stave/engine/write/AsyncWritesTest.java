@@ -109,7 +109,7 @@ class AsyncWritesTest {
 
     /** Such a delete has no version to order by, but its future still completes in order. */
     @Test
-    void deleteOfAbsentKeyCompletesInOrderWithNoVersion() throws Exception {
+    void asyncDeleteOfAbsentKeyCompletesInOrderWithNoVersion() throws Exception {
         GateDirectory.Gate gate = holdForces();
         List<String> order = Collections.synchronizedList(new ArrayList<>());
         CompletableFuture<?> first = store.putAsync(KEY, VALUE).thenAccept(version -> order.add("put"));
@@ -129,7 +129,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void argumentsMayChangeAfterTheCall() throws Exception {
+    void callerMayReuseBuffersAfterAsyncWriteReturns() throws Exception {
         GateDirectory.Gate gate = holdForces();
         CompletableFuture<Long> first = store.putAsync(KEY, VALUE);
         gate.awaitArrivals(1);
@@ -158,7 +158,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void refusePolicyRejectsWritesOverTheLimit() throws Exception {
+    void refusePolicyRejectsAsyncWritesWhenQueueIsFull() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
         GateDirectory.Gate gate = holdForces();
         List<CompletableFuture<Long>> accepted = new ArrayList<>();
@@ -185,7 +185,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void blockPolicyBlocksWritesOverTheLimit() throws Exception {
+    void blockPolicyBlocksAsyncWritesWhenQueueIsFull() throws Exception {
         reopen(Options.defaults().mergePolicy(MergePolicy.manual()).asyncBytes(64 * 1024));
         GateDirectory.Gate gate = holdForces();
         List<CompletableFuture<Long>> accepted = Collections.synchronizedList(new ArrayList<>());
@@ -227,7 +227,7 @@ class AsyncWritesTest {
 
     /** The memory of groups queued behind a blocked fsync is bounded by the limit, not by their number. */
     @Test
-    void memoryIsBoundedWhileGroupsQueueUp() throws Exception {
+    void memoryIsBoundedWhileWriteGroupsQueueUp() throws Exception {
         reopen(Options.defaults()
                 .mergePolicy(MergePolicy.manual())
                 .segmentLength(64 * 1024)
@@ -250,7 +250,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void callbacksMayUseTheStore() throws Exception {
+    void completionCallbacksMayCallTheStore() throws Exception {
         CompletableFuture<Long> chain = store.putAsync(key(0), VALUE);
         for (int i = 1; i <= 100; i++) {
             int number = i;
@@ -335,7 +335,7 @@ class AsyncWritesTest {
     }
 
     @Test
-    void manyWritersLoseNothing() throws Exception {
+    void concurrentAsyncWritersLoseNoWrite() throws Exception {
         reopen(Options.defaults()
                 .mergePolicy(MergePolicy.manual())
                 .asyncBytes(256 * 1024)

@@ -113,7 +113,7 @@ class BatchAsyncTest {
     }
 
     @Test
-    void batchMayChangeAfterTheCall() throws Exception {
+    void callerMayModifyBatchAfterAsyncApplyReturns() throws Exception {
         CompletableFuture<Long> held = hold();
         List<CompletableFuture<BatchResult>> results = new ArrayList<>();
         Batch batch = new Batch();
@@ -167,7 +167,7 @@ class BatchAsyncTest {
 
     /** A rejected or waiting caller must not have allocated memory for the copy. */
     @Test
-    void limitIsEnforcedBeforeTheBatchIsCopied() throws Exception {
+    void inFlightLimitIsEnforcedBeforeTheBatchIsCopied() throws Exception {
         CompletableFuture<Long> held = hold();
         CompletableFuture<BatchResult> accepted = store.applyAsync(of(LIMIT * 3 / 4), REFUSE);
         Batch large = of(30 * LIMIT);

@@ -130,7 +130,7 @@ class BatchConditionsTest {
     }
 
     @Test
-    void rejectionWaitsForTheWriteThatCausedIt() throws Exception {
+    void failedConditionIsReportedOnlyAfterConflictingWriteCommits() throws Exception {
         long other = store.put(OTHER, value(1));
         Background<Long> put = held(FileOp.FORCE, () -> store.put(KEY, value(1)));
         Background<BatchResult> refused = waiting(writes().require(OTHER, other).require(KEY, Stave.NO_VERSION));
@@ -156,7 +156,7 @@ class BatchConditionsTest {
      * write.
      */
     @Test
-    void rejectionWaitsForWritesThatEarlierConditionsSaw() throws Exception {
+    void failedConditionWaitsForWritesThatEarlierConditionsRead() throws Exception {
         long version = store.put(KEY, value(1));
         Background<Long> put = held(FileOp.FORCE, () -> store.put(KEY, value(2)));
         Background<BatchResult> refused =
@@ -167,7 +167,7 @@ class BatchConditionsTest {
     }
 
     @Test
-    void successBasedOnPendingWritesWaitsForThem() throws Exception {
+    void conditionMetByPendingWriteWaitsForItsCommit() throws Exception {
         long version = store.put(KEY, value(1));
         Background<Long> put = held(FileOp.FORCE, () -> store.put(KEY, value(2)));
         Background<BatchResult> alone =
@@ -178,7 +178,7 @@ class BatchConditionsTest {
     }
 
     @Test
-    void resultIndependentOfPendingWritesIsImmediate() throws Exception {
+    void conditionOnKeyWithoutPendingWritesDoesNotWait() throws Exception {
         long version = store.put(OTHER, value(1));
         Background<Long> put = held(FileOp.FORCE, () -> store.put(KEY, value(1)));
         assertTrue(store.apply(new Batch().require(OTHER, version)).applied());
@@ -195,7 +195,7 @@ class BatchConditionsTest {
     }
 
     @Test
-    void conditionsSeePendingWritesInAnyGroup() throws Exception {
+    void conditionsSeePendingWritesInAnyWriteGroup() throws Exception {
         Background<Long> put = held(FileOp.FORCE, () -> store.put(KEY, value(1)));
         long version = store.stats().lastVersion();
         Background<BatchResult> large =
@@ -223,7 +223,7 @@ class BatchConditionsTest {
 
     /** A large batch commits between the open group and the next one. */
     @Test
-    void groupsCommitInVersionOrder() throws Exception {
+    void writeGroupsCommitInVersionOrder() throws Exception {
         Background<Long> leading = held(FileOp.FORCE, () -> store.put(KEY, value(0)));
         CompletableFuture<Long> before = store.putAsync(KEY, value(1));
         CompletableFuture<BatchResult> large =
@@ -251,7 +251,7 @@ class BatchConditionsTest {
     }
 
     @Test
-    void rejectionBasedOnFailedWriteIsReevaluated() throws Exception {
+    void conditionIsReevaluatedIfConflictingPendingWriteFails() throws Exception {
         Background<Long> failing = heldToFail(value(1));
         Background<BatchResult> small =
                 waiting(new Batch().require(KEY, Stave.NO_VERSION).put(OTHER, value(2)));
@@ -269,7 +269,7 @@ class BatchConditionsTest {
 
     /** If the older group succeeds and the newer one fails, a result that depends on both is invalid. */
     @Test
-    void rejectionBasedOnSeveralGroupsWaitsForTheNewest() throws Exception {
+    void failedConditionWaitsForNewestWriteGroupItDependsOn() throws Exception {
         Background<Long> older = held(FileOp.FORCE, () -> store.put(KEY, value(1)));
         long version = store.stats().lastVersion();
         failNextWrite();
@@ -291,7 +291,7 @@ class BatchConditionsTest {
 
     /** Two large batches, each in its own group, wait behind the group that is being synced. */
     @Test
-    void newestPendingGroupDecidesTheCondition() throws Exception {
+    void conditionIsCheckedAgainstTheNewestPendingWrite() throws Exception {
         Background<Long> leading = held(FileOp.FORCE, () -> store.put(KEY, value(0)));
         long version = store.stats().lastVersion();
         CompletableFuture<BatchResult> first =
@@ -336,7 +336,7 @@ class BatchConditionsTest {
 
     /** Versions are read before taking the lock. Only keys that have moved by then are read again. */
     @Test
-    void versionIsReadAgainAfterConcurrentMergeOrWrite() throws Exception {
+    void conditionRereadsVersionAfterConcurrentMergeOrWrite() throws Exception {
         long version = store.put(KEY, value(1), OS);
         store.put(OTHER, value(1), OS);
         store.put(OTHER, value(2), OS);

@@ -259,7 +259,7 @@ class BatchCrashTest {
 
     /** Several batches share a group with other writes. The append is torn at any byte, or loses any of its sectors. */
     @Test
-    void batchesOfOneGroupAreTruncatedIndividually() throws InterruptedException {
+    void tornWriteGroupKeepsOrDropsEachBatchWhole() throws InterruptedException {
         SimulatedDirectory files = new SimulatedDirectory();
         GateDirectory directory = new GateDirectory(files);
         Stave store = Engine.open(directory, OPTIONS, false);

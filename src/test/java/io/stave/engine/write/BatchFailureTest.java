@@ -183,7 +183,7 @@ class BatchFailureTest {
 
     /** Batches can empty a full store too. One that fails only because it shares a group with puts is retried. */
     @Test
-    void batchOfDeletesMayUseTheReserve() throws Exception {
+    void batchOfDeletesMayUseReservedDiskSpace() throws Exception {
         SimulatedDirectory disk = new SimulatedDirectory();
         try (Stave filled = Engine.open(disk, OPTIONS, true)) {
             putAll(filled, 1);

@@ -171,7 +171,7 @@ class BatchVisibilityTest {
     }
 
     @Test
-    void halfPublishedBatchIsFullyVisible() throws Exception {
+    void batchIsFullyVisibleWhileKeydirIsHalfUpdated() throws Exception {
         putOldKeys();
         GateDirectory.Gate gate = directory.hold(FileOp.ALLOCATE, name -> forTheKeydir());
         Background<BatchResult> applying = applyAndHoldHalfWay(change(), gate);
@@ -192,7 +192,7 @@ class BatchVisibilityTest {
 
     /** A merge consults and repoints the keydir, ignoring the overlay. */
     @Test
-    void mergeMayRunWhileABatchIsHalfPublished() throws Exception {
+    void mergeMayRunWhileBatchIsHalfAppliedToKeydir() throws Exception {
         putOldKeys();
         for (int i = 0; i < 40; i++) {
             store.put(key(7), value(7, 1));
@@ -223,7 +223,7 @@ class BatchVisibilityTest {
      * about to change it.
      */
     @Test
-    void snapshotSeesReplacedValuesDespiteConcurrentMerge() throws Exception {
+    void snapshotSeesOldValuesDuringConcurrentBatchAndMerge() throws Exception {
         putOldKeys();
         store.put(key(0), value(0, 1));
         close();
@@ -279,7 +279,7 @@ class BatchVisibilityTest {
 
     /** A single-record batch is a plain write, and a group of plain writes needs no overlay. */
     @Test
-    void overlayIsRemovedAfterPublishing() {
+    void writesAfterABatchOverrideItsValues() {
         store.apply(new Batch().put(key(1), value(1, 1)).put(key(2), value(2, 1)));
         store.put(key(1), value(1, 2));
         store.delete(key(2));

@@ -93,7 +93,7 @@ class BatchesTest {
     }
 
     @Test
-    void writesGetConsecutiveVersions() throws Exception {
+    void writesInABatchGetConsecutiveVersions() throws Exception {
         store.put(key(2), value(9));
         long last = store.put(key(3), value(9));
         BatchResult result = store.apply(puts(0, 3).delete(key(3)));
@@ -111,7 +111,7 @@ class BatchesTest {
     }
 
     @Test
-    void lastWriteToAKeyWins() throws Exception {
+    void lastWriteToAKeyInABatchWins() throws Exception {
         BatchResult result = store.apply(new Batch()
                 .put(key(1), value(1))
                 .put(key(2), value(1))
@@ -195,7 +195,7 @@ class BatchesTest {
     }
 
     @Test
-    void conditionOnlyBatchReportsWhetherTheyHold() {
+    void batchWithOnlyConditionsReportsWhetherTheyHold() {
         long version = store.put(key(1), value(1));
         long segments = store.stats().segments().stream()
                 .mapToLong(SegmentStats::length)

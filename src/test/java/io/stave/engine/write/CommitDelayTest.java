@@ -58,14 +58,14 @@ class CommitDelayTest {
     }
 
     @Test
-    void waitEndsOnceAllWritersHaveReturned() {
+    void commitDelayEndsOnceAllPreviousWritersRejoin() {
         groupEnds(5);
         coming = 5;
         assertEquals(5, pausesOfNextGroup());
     }
 
     @Test
-    void writersThatJoinedMeanwhileAreCounted() {
+    void commitDelayCountsWritersThatAlreadyJoined() {
         commitDelay.joined();
         commitDelay.joined();
         groupEnds(3);
@@ -74,7 +74,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void singleWriterNeverWaits() {
+    void singleWriterHasNoCommitDelay() {
         for (int i = 0; i < 100; i++) {
             groupEnds(1);
             commitDelay.joined();
@@ -84,13 +84,13 @@ class CommitDelayTest {
     }
 
     @Test
-    void waitEndsAfterHalfTheFsyncTime() {
+    void commitDelayEndsAfterHalfTheFsyncTime() {
         groupEnds(5);
         assertEquals(FORCE / 2 / PAUSE, pausesOfNextGroup());
     }
 
     @Test
-    void waitIsCappedAfterAVerySlowFsync() {
+    void commitDelayIsCappedAfterAVerySlowFsync() {
         for (int i = 0; i < 3; i++) {
             commitDelay.forced(30_000_000_000L);
         }
@@ -100,7 +100,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void noWaitAfterAGroupWithoutFsync() {
+    void noCommitDelayAfterAGroupWithoutFsync() {
         groupEnds(5);
         commitDelay.forced(0);
         coming = 5;
@@ -108,7 +108,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void fruitlessWaitsBackOff() {
+    void commitDelayBacksOffIfNoWritersJoin() {
         int waits = 0;
         for (int i = 0; i < 1_000; i++) {
             groupEnds(5);
@@ -118,7 +118,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void waitingResumesWhenWritersReturnAgain() {
+    void commitDelayResumesWhenWritersJoinAgain() {
         for (int i = 0; i < 1_000; i++) {
             groupEnds(5);
             commitDelay.await();
@@ -138,7 +138,7 @@ class CommitDelayTest {
     }
 
     @Test
-    void waitingContinuesIfMostWritersReturn() {
+    void commitDelayStaysEnabledIfMostWritersRejoin() {
         for (int i = 0; i < 100; i++) {
             groupEnds(4);
             coming = 3;

@@ -197,7 +197,7 @@ class ForceFailureTest {
 
     /** As above, for a sync marker appended in the background. */
     @Test
-    void closeReportsFailedUndoOfASyncMarker() throws Exception {
+    void closeReportsFailedRollbackOfASyncMarker() throws Exception {
         close();
         AtomicBoolean torn = new AtomicBoolean();
         directory = new GateDirectory(RealDirectory.create(path));

@@ -57,7 +57,7 @@ class GroupQueueTest {
 
     /** Otherwise a store that is out of memory could not even fail its queued writes. */
     @Test
-    void leaderAlwaysHasABufferForTheNextGroup() {
+    void commitLeaderAlwaysHasABufferForTheNextGroup() {
         assertNull(groups.spare());
         WriteGroup first = groups.groupFor(LENGTH);
         first.records.reserve(900_100, 1);

@@ -73,7 +73,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void mergeRepointsAnUnchangedKey() {
+    void mergeUpdatesKeydirEntryOfUnchangedKey() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, null);
         keydirUpdater.move(HIGH, LOW, KEY, find(), copy, 640, 100);
         assertEquals(640, find().offset);
@@ -82,7 +82,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void mergeLosesToAnEarlierWrite() {
+    void mergeDoesNotOverwriteKeydirEntryOfConcurrentPut() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, null);
         Location seen = find();
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, RecordFormat.NO_EXPIRY, null);
@@ -94,7 +94,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void mergeLosesToADelete() {
+    void mergeDoesNotRestoreKeydirEntryOfConcurrentlyDeletedKey() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, null);
         Location seen = find();
         keydirUpdater.delete(HIGH, LOW, KEY, first, 30);
@@ -103,7 +103,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void sweepLosesToAnEarlierWrite() {
+    void expirySweepDoesNotRemoveConcurrentlyOverwrittenKey() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, 5, null);
         Location seen = find();
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, RecordFormat.NO_EXPIRY, null);
@@ -117,7 +117,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void blobIsReleasedWithItsKey() {
+    void blobIsReleasedWhenItsKeyIsOverwrittenOrDeleted() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, blob(7));
         assertEquals(Location.BLOB, find().flags);
         assertFalse(blobs.anyUnreferenced());
@@ -130,7 +130,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void blobSharedWithTheNextRecordIsKept() {
+    void blobIsKeptIfTheNewRecordStillReferencesIt() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, blob(7));
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, 5, blob(7));
         assertEquals(Location.BLOB | Location.EXPIRY, find().flags);
@@ -150,7 +150,7 @@ class KeydirUpdaterTest {
     }
 
     @Test
-    void lostMergeRaceDoesNotRetainTheBlob() {
+    void blobOverwrittenDuringMergeIsReleased() {
         keydirUpdater.put(HIGH, LOW, KEY, first, 64, 100, RecordFormat.NO_EXPIRY, blob(7));
         Location seen = find();
         keydirUpdater.put(HIGH, LOW, KEY, first, 164, 100, RecordFormat.NO_EXPIRY, null);

@@ -35,7 +35,7 @@ class LeaderFailureTest {
     Path path;
 
     @Test
-    void leaderFailureIsReportedToAllWaiters() throws Exception {
+    void groupCommitLeaderFailureIsReportedToAllWaiters() throws Exception {
         GateDirectory directory = new GateDirectory(RealDirectory.create(path));
         Stave store = Engine.open(directory, Options.defaults().mergePolicy(MergePolicy.manual()), false);
         store.put(new byte[] {0}, new byte[10]);

@@ -68,7 +68,7 @@ class LeaderHandoverTest {
     }
 
     @Test
-    void leaderCommitsAFollowingShortGroup() throws Exception {
+    void commitLeaderAlsoWritesTheNextGroupIfItIsSmall() throws Exception {
         WriterPair two = write(Durability.OS, Durability.OS, 10);
         Gate next = directory.hold(FileOp.WRITE, GateDirectory::segment);
         directory.open(two.writing);
@@ -81,18 +81,18 @@ class LeaderHandoverTest {
     }
 
     @Test
-    void leaderHandsOverAGroupThatNeedsFsync() throws Exception {
+    void commitLeaderHandsOffNextGroupIfItNeedsFsync() throws Exception {
         assertLeft(write(Durability.OS, Durability.SYNC, 10));
     }
 
     /** The writers that the leader wakes will return, and want to join the next fsync. */
     @Test
-    void leaderStopsAfterItsOwnFsync() throws Exception {
+    void commitLeaderHandsOffNextGroupAfterItsOwnFsync() throws Exception {
         assertLeft(write(Durability.SYNC, Durability.OS, 10));
     }
 
     @Test
-    void leaderHandsOverALongGroup() throws Exception {
+    void commitLeaderHandsOffNextGroupIfItIsLarge() throws Exception {
         assertLeft(write(Durability.OS, Durability.OS, 70_000));
     }
 

@@ -86,7 +86,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void rejectionWaitsForTheWriteBeingSynced() throws Exception {
+    void failedConditionWaitsForFsyncOfConflictingWrite() throws Exception {
         Background<Long> put = committing(() -> store.put(KEY, value(1)));
         Background<Long> absent = waiting(() -> store.putIfAbsent(KEY, value(2)));
         Background<Long> stale = waiting(() -> store.compareAndSet(KEY, 1, value(3)));
@@ -100,7 +100,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void rejectionWaitsForTheQueuedWrite() throws Exception {
+    void failedConditionWaitsForQueuedConflictingWrite() throws Exception {
         Background<Long> first = committing(() -> store.put(OTHER, value(0)));
         Background<Long> put = waiting(() -> store.put(KEY, value(1)));
         Background<Long> absent = waiting(() -> store.putIfAbsent(KEY, value(2)));
@@ -113,7 +113,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void absentResultWaitsForThePendingDelete() throws Exception {
+    void keyNotFoundIsReportedOnlyAfterPendingDeleteCommits() throws Exception {
         long version = store.put(KEY, value(1));
         Background<Long> delete = committing(() -> store.delete(KEY));
         Background<Long> again = waiting(() -> store.delete(KEY));
@@ -161,7 +161,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void versionSupersededByPendingWriteIsRejected() throws Exception {
+    void compareAndSetFailsIfPendingWriteChangesTheVersion() throws Exception {
         long version = store.put(KEY, value(1));
         Background<Long> put = committing(() -> store.put(KEY, value(2)));
         Background<Long> stale = waiting(() -> store.compareAndSet(KEY, version, value(3)));
@@ -185,7 +185,7 @@ class PendingConditionsTest {
     }
 
     @Test
-    void keydirDecidesIfNoWriteIsPending() {
+    void conditionsUseCommittedStateIfNoWriteIsPending() {
         assertEquals(0, store.delete(KEY));
         assertEquals(0, store.delete(KEY, 5));
         assertEquals(0, store.delete(KEY, Stave.NO_VERSION));
@@ -204,7 +204,7 @@ class PendingConditionsTest {
 
     /** A version is read before taking the lock, and read again if the key has moved by then. */
     @Test
-    void versionIsReadAgainAfterConcurrentMergeOrWrite() throws Exception {
+    void conditionRereadsVersionAfterConcurrentMergeOrWrite() throws Exception {
         long version = store.put(KEY, value(1), OS);
         store.put(OTHER, value(1), OS);
         store.put(OTHER, value(2), OS);

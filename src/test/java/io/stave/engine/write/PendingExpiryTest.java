@@ -154,7 +154,7 @@ class PendingExpiryTest {
 
     /** If the record is replaced after it was read, the new one is read. */
     @Test
-    void deleteEvaluatesAConcurrentlyWrittenRecord() throws Exception {
+    void deleteRechecksExpiryIfKeyIsConcurrentlyOverwritten() throws Exception {
         store.put(KEY, VALUE, SECOND);
         GateDirectory.Gate reading = directory.hold(FileOp.TOUCH, GateDirectory::segment);
         Background<Long> delete = Background.run(() -> store.delete(KEY));

@@ -160,7 +160,7 @@ class SyncDurabilityTest {
 
     /** A group is published as a whole, so a less durable write waits for a more durable one in it. */
     @Test
-    void osWriteInASyncedGroupIsPublishedInOrder() throws Exception {
+    void unsyncedWriteWaitsForSyncWriteInTheSameGroup() throws Exception {
         GateDirectory.Gate gate = holdForces();
         Background<Long> leader = Background.run(() -> store.put(OTHER, value(1)));
         gate.awaitArrivals(1);
@@ -178,7 +178,7 @@ class SyncDurabilityTest {
 
     /** An OS write that arrives while a SYNC write of the same key is being synced must not be published first. */
     @Test
-    void osWriteDoesNotOvertakeASyncWrite() throws Exception {
+    void unsyncedWriteDoesNotOvertakeASyncWrite() throws Exception {
         GateDirectory.Gate gate = holdForces();
         Background<Long> strong = Background.run(() -> store.put(KEY, value(1)));
         gate.awaitArrivals(1);
@@ -216,7 +216,7 @@ class SyncDurabilityTest {
     }
 
     @Test
-    void osDurabilitySyncsOnlyOnSeal() throws Exception {
+    void osDurabilityFsyncsOnlyWhenASegmentIsSealed() throws Exception {
         close();
         open(Options.defaults().mergePolicy(MergePolicy.manual()).durability(Durability.OS));
         for (int i = 0; i < 1000; i++) {

@@ -84,7 +84,7 @@ class VersionsTest {
 
     /** Increments with compare-and-set and mixed durability; none may be lost or counted twice. */
     @Test
-    void concurrentCountersAreExact() throws Exception {
+    void concurrentCompareAndSetCountersLoseNoIncrement() throws Exception {
         int counters = 3;
         int increments = 400;
         together(thread -> {

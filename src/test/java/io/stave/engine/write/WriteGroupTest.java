@@ -22,7 +22,7 @@ class WriteGroupTest {
     private final AtomicInteger led = new AtomicInteger();
 
     @Test
-    void keepsTheStrongestRequestedDurability() {
+    void writeGroupUsesTheStrongestRequestedDurability() {
         group.require(Durability.OS);
         assertFalse(group.force());
         assertEquals(Long.MAX_VALUE, group.intervalNanos());
@@ -104,7 +104,7 @@ class WriteGroupTest {
     }
 
     @Test
-    void appointedWaiterLeadsOnce() throws Exception {
+    void waiterPromotedToLeaderCommitsExactlyOnce() throws Exception {
         Background<RuntimeException> other = waiter();
         WriteRequest request = request();
         Background<RuntimeException> chosen = waiter(request);

@@ -113,7 +113,7 @@ class HintCrashTest {
     }
 
     @Test
-    void lostBlockIsDetected() throws Exception {
+    void missingHintBlockIsDetected() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, ENTRIES);
         byte[] bytes = directory.content(HintFile.name(HintEntry.SEGMENT));

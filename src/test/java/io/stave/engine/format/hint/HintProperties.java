@@ -64,7 +64,7 @@ class HintProperties {
     }
 
     @Property(tries = 300)
-    void entriesRoundTrip(@ForAll("entries") List<HintEntry> entries) throws Exception {
+    void hintEntriesRoundTrip(@ForAll("entries") List<HintEntry> entries) throws Exception {
         assertRoundTrip(entries);
     }
 
@@ -148,7 +148,7 @@ class HintProperties {
     }
 
     @Example
-    void mismatchedSegmentLengthOrDigestIsRejected() throws Exception {
+    void hintWithWrongSegmentLengthOrDigestIsRejected() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, List.of());
         StoreId store = HintEntry.STORE;
@@ -168,7 +168,7 @@ class HintProperties {
     }
 
     @Example
-    void newerVersionIsTreatedAsBadHint() throws Exception {
+    void hintOfNewerFormatVersionIsTreatedAsInvalid() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, List.of());
         byte[] bytes = directory.content(NAME);
@@ -182,7 +182,7 @@ class HintProperties {
 
     /** One invalid block with a valid checksum invalidates the whole hint. */
     @Example
-    void invalidContentWithValidChecksumIsRejected() throws Exception {
+    void malformedHintWithValidChecksumIsRejected() throws Exception {
         HintEntry entry = new HintEntry(1, 0, 5, 64, 100, 0, "key");
         int payload = FileHeader.LENGTH + 8;
         for (int[] change : new int[][] {
@@ -219,7 +219,7 @@ class HintProperties {
     }
 
     @Example
-    void misplacedBlockFailsItsChecksum() throws Exception {
+    void hintBlockAtWrongOffsetFailsItsChecksum() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         // Two blocks of equal length: each key fills one.
         HintEntry.write(
@@ -241,7 +241,7 @@ class HintProperties {
      * pass as the filter.
      */
     @Example
-    void otherBlocksAreNotMistakenForTheFilter() throws Exception {
+    void otherHintBlocksAreNotMistakenForTheBloomFilter() throws Exception {
         for (String key : List.of("four", "sixsix")) {
             SimulatedDirectory directory = new SimulatedDirectory();
             HintEntry.write(directory, List.of(new HintEntry(1, 0, 5, 64, 100, 0, key)));
@@ -263,7 +263,7 @@ class HintProperties {
     }
 
     @Example
-    void filterHasNoFalseNegativesAndFewFalsePositives() throws Exception {
+    void bloomFilterHasNoFalseNegativesAndFewFalsePositives() throws Exception {
         int keys = 20_000;
         List<HintEntry> entries = new ArrayList<>();
         for (int i = 0; i < keys; i++) {
@@ -284,7 +284,7 @@ class HintProperties {
     }
 
     @Example
-    void undersizedFilterHasNoFalseNegatives() throws IOException, BadHintException {
+    void undersizedBloomFilterHasNoFalseNegatives() throws IOException, BadHintException {
         SimulatedDirectory directory = new SimulatedDirectory();
         List<HintEntry> entries = new ArrayList<>();
         try (HintWriter writer = HintWriter.create(
@@ -303,7 +303,7 @@ class HintProperties {
     }
 
     @Example
-    void filterOfEmptySegmentMatchesNothing() throws Exception {
+    void bloomFilterOfEmptySegmentMatchesNothing() throws Exception {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, List.of());
         try (HintReader reader = HintEntry.open(directory)) {
@@ -315,7 +315,7 @@ class HintProperties {
     }
 
     @Example
-    void writerRejectsInvalidEntries() throws IOException {
+    void hintWriterRejectsInvalidEntries() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (HintWriter writer = HintWriter.create(directory, HintEntry.STORE, 7, 1000, 1, false, 1)) {
             for (HintEntry entry : List.of(

@@ -61,7 +61,7 @@ class HintWalkTest {
     }
 
     @Test
-    void returnsAllEntriesFromAnOffset() throws IOException, BadHintException {
+    void hintIteratorReturnsAllEntriesFromAnOffset() throws IOException, BadHintException {
         List<Integer> offsets = many();
         write(offsets);
         assertEquals(offsets, walk(0));
@@ -88,7 +88,7 @@ class HintWalkTest {
 
     /** More entries than are sorted at a time. */
     @Test
-    void longHintIsReadInSlices() throws IOException, BadHintException {
+    void largeHintFileIsReadIncrementally() throws IOException, BadHintException {
         List<Integer> offsets = new ArrayList<>();
         try (HintWriter writer = HintWriter.create(directory, STORE, 7, 1 << 30, 3, false, 600)) {
             for (int i = 600; i > 0; i--) {

@@ -95,12 +95,12 @@ class SortedHintTest {
     }
 
     @Test
-    void runCanBeReadFromAnyKey() throws Exception {
+    void sortedHintCanBeIteratedFromAnyKey() throws Exception {
         assertReadFromAnyKeyOn(this::anyKey);
     }
 
     @Test
-    void longKeysWithCommonPrefixCanBeReadFromAnyKey() throws Exception {
+    void seekWorksForLongKeysWithACommonPrefix() throws Exception {
         assertReadFromAnyKeyOn(this::anyLongKey);
     }
 
@@ -149,7 +149,7 @@ class SortedHintTest {
 
     /** For long keys, the index holds at most one prefix per 16 KiB. */
     @Test
-    void indexStaysSmallWithLongKeys() throws Exception {
+    void hintIndexStaysSmallWithLongKeys() throws Exception {
         for (int length : new int[] {300, 4_000, 20_000, 65_535}) {
             keys.clear();
             for (int i = 0; i < 8_000_000 / length; i++) {
@@ -168,7 +168,7 @@ class SortedHintTest {
 
     /** Releases without shortened keys reject such a hint and scan the segment. */
     @Test
-    void onlyShortenedKeysNeedANewerVersion() throws Exception {
+    void hintFormatVersionRisesOnlyIfIndexKeysAreTruncated() throws Exception {
         for (int length : new int[] {HintIndex.MAX_FENCE_KEY, HintIndex.MAX_FENCE_KEY + 1}) {
             keys.clear();
             keys.put(new byte[length], 1L);
@@ -197,7 +197,7 @@ class SortedHintTest {
 
     /** A full sort buffer starts a new run. */
     @Test
-    void manyLongKeysMakeSeveralRuns() throws Exception {
+    void fullSortBufferStartsANewSortedRun() throws Exception {
         for (int i = 1; i <= 300; i++) {
             byte[] key = new byte[65_000];
             random.nextBytes(key);

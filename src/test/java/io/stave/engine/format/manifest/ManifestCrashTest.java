@@ -96,7 +96,7 @@ class ManifestCrashTest {
     }
 
     @Test
-    void crashInFirstInstallLeavesNoManifestOrTheFirst() throws IOException {
+    void crashWhileWritingFirstManifestLeavesItCompleteOrAbsent() throws IOException {
         for (int after = 0; after < 8; after++) {
             SimulatedDirectory directory = new SimulatedDirectory();
             directory.dieAt(after);

@@ -109,7 +109,7 @@ class ManifestProperties {
     }
 
     @Property(tries = 20)
-    void everyFlippedBitIsCorruption(@ForAll("manifests") Manifest manifest) throws IOException {
+    void everyBitFlipInManifestIsReportedAsCorruption(@ForAll("manifests") Manifest manifest) throws IOException {
         byte[] bytes = bytes(manifest);
         for (int bit = 0; bit < 8 * bytes.length; bit++) {
             bytes[bit >> 3] ^= (byte) (1 << (bit & 7));
@@ -120,7 +120,7 @@ class ManifestProperties {
     }
 
     @Property(tries = 20)
-    void wrongFileLengthIsCorruption(@ForAll("manifests") Manifest manifest) throws IOException {
+    void manifestOfWrongLengthIsReportedAsCorruption(@ForAll("manifests") Manifest manifest) throws IOException {
         byte[] bytes = bytes(manifest);
         for (int length = 0; length < bytes.length + 100; length++) {
             if (length != bytes.length) {
@@ -135,7 +135,7 @@ class ManifestProperties {
     }
 
     @Example
-    void newerVersionThrowsFormatVersionException() throws IOException {
+    void newerManifestVersionThrowsFormatVersionException() throws IOException {
         byte[] bytes = bytes(Manifest.first(STORE, SECRET));
         ByteBuffer header = ByteBuffer.wrap(bytes).order(java.nio.ByteOrder.LITTLE_ENDIAN);
         header.putInt(8, 3);
@@ -147,7 +147,7 @@ class ManifestProperties {
 
     /** Such content was not written by this release, so it is rejected rather than interpreted. */
     @Example
-    void invalidContentWithValidChecksumIsCorruption() throws IOException {
+    void malformedManifestWithValidChecksumIsReportedAsCorruption() throws IOException {
         Manifest manifest = new Manifest(
                 STORE,
                 SECRET,
@@ -179,7 +179,7 @@ class ManifestProperties {
     }
 
     @Example
-    void hugeCountAllocatesNoMemory() throws IOException {
+    void hugeCountInCorruptManifestCausesNoAllocation() throws IOException {
         byte[] bytes = bytes(Manifest.first(STORE, SECRET));
         Arrays.fill(bytes, 52, 56, (byte) 0xFF);
         reseal(bytes);
@@ -190,7 +190,7 @@ class ManifestProperties {
     }
 
     @Example
-    void eachEditIncrementsTheGeneration() {
+    void eachManifestEditIncrementsTheGeneration() {
         Manifest first = Manifest.first(STORE, SECRET);
         assertEquals(1, first.generation());
         Manifest later = first.withSequenceCeiling(10)

@@ -19,13 +19,13 @@ class RecordEstimateTest {
     }
 
     @Test
-    void shortSegmentIsCountedExactly() throws IOException {
+    void recordCountOfShortSegmentIsExact() throws IOException {
         assertEquals(0, estimate(new LogFile(1, 1)));
         assertEquals(2, estimate(new LogFile(1, 1).put(1, "a", "1").tombstone(2, "b")));
     }
 
     @Test
-    void longSegmentIsExtrapolatedFromItsStart() throws IOException {
+    void recordCountOfLongSegmentIsExtrapolatedFromASample() throws IOException {
         LogFile log = new LogFile(1, 1);
         for (int i = 1; i <= 10_000; i++) {
             log.put(i, "key", "v".repeat(i % 200));
@@ -35,7 +35,7 @@ class RecordEstimateTest {
     }
 
     @Test
-    void keyBytesAreEstimated() throws IOException {
+    void estimateIncludesTotalKeyBytes() throws IOException {
         LogFile log = new LogFile(1, 1).put(1, "a", "1").put(2, "three", "3").tombstone(3, "to");
         log.saveTo(directory);
         assertEquals(
@@ -44,7 +44,7 @@ class RecordEstimateTest {
 
     /** Neither a record nor a batch ends within the first sample. */
     @Test
-    void sampleExtendsToTheEndOfABatch() throws IOException {
+    void recordCountSampleExtendsToTheEndOfABatch() throws IOException {
         assertEquals(
                 2, estimate(new LogFile(1, 1).put(1, "a", "v".repeat(400_000)).put(2, "b", "v".repeat(400_000))));
         LogFile log = new LogFile(1, 1);

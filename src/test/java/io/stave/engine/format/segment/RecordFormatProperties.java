@@ -83,7 +83,7 @@ class RecordFormatProperties {
     }
 
     @Property(tries = 200)
-    void recordCopiedElsewhereFailsItsChecksum(
+    void recordCopiedToAnotherLocationFailsItsChecksum(
             @ForAll @LongRange(min = 64, max = 1L << 31) long offset,
             @ForAll @LongRange(min = 1, max = 1L << 31) long distance,
             @ForAll long high,
@@ -135,7 +135,7 @@ class RecordFormatProperties {
     }
 
     @Property(tries = 200)
-    void digestDependsOnEveryRecordAndTheirOrder(
+    void segmentDigestDependsOnEveryRecordAndTheirOrder(
             @ForAll @Size(min = 2, max = 20) int[] checksums, @ForAll @IntRange(max = 18) int where, @ForAll long id) {
         int i = where % (checksums.length - 1);
         long whole = digest(id, checksums);

@@ -98,14 +98,14 @@ class RecordReaderTest {
     }
 
     @Test
-    void readsAKeyFromTheMiddleOfAnArray() {
+    void lookupKeyMayBeASliceOfAnArray() {
         int length = put(AT, KEY, VALUE, 42, 0);
         byte[] around = ("__the key__").getBytes(UTF_8);
         assertArrayEquals(VALUE, reader.value(segment, AT, length, around, 2, KEY.length));
     }
 
     @Test
-    void readsEveryLength() {
+    void recordsOfEveryLengthAreReadBack() {
         Random random = new Random(1);
         for (int keyLength : new int[] {1, 400, 484, 485, 486, 1000, 65_535}) {
             for (int valueLength : new int[] {0, 1, 4000, 4096, 8191, 8192, 8193, 40_000}) {
@@ -122,7 +122,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void readsARecordThatEndsWithTheMapping() {
+    void recordAtTheVeryEndOfTheMappingIsReadable() {
         int length = RecordFormat.length(KEY.length, VALUE.length, false);
         int at = memory.limit() - length;
         put(at, KEY, VALUE, 8, 0);
@@ -130,7 +130,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void locationOutsideTheMappingIsCorruption() {
+    void locationOutsideTheMappingIsReportedAsCorruption() {
         int length = put(AT, KEY, VALUE, 42, 0);
         int[][] locations = {
             {memory.limit() - length + 1, length},
@@ -162,7 +162,7 @@ class RecordReaderTest {
 
     /** The record is intact, so two keys must share a fingerprint. */
     @Test
-    void differentKeyIsACollision() {
+    void recordWithDifferentKeyIsReportedAsHashCollision() {
         int length = put(AT, KEY, VALUE, 42, 0);
         everyWayThrows(KeyCollisionException.class, AT, length, "the kex".getBytes(UTF_8));
         everyWayThrows(KeyCollisionException.class, AT, length, "the ke".getBytes(UTF_8));
@@ -172,7 +172,7 @@ class RecordReaderTest {
 
     /** A flipped bit must never yield a wrong value or be misreported as a key collision. */
     @Test
-    void everyFlippedBitIsCorruption() {
+    void everyBitFlipInARecordIsReportedAsCorruption() {
         for (long expiry : new long[] {0, 1_800_000_000_000L}) {
             int length = put(AT, KEY, VALUE, 42, expiry);
             for (int bit = 0; bit < 8 * length; bit++) {
@@ -214,7 +214,7 @@ class RecordReaderTest {
 
     /** Above 4 KiB, the value's buffer is sized from the lengths, and that size must not be negative. */
     @Test
-    void lengthThatEndsWithinTheKeyIsCorruption() {
+    void recordLengthEndingInsideTheKeyIsReportedAsCorruption() {
         byte[] key = new byte[6000];
         put(AT, key, VALUE, 42, 0);
         for (int wrong = 4097; wrong < 6000; wrong += 97) {
@@ -223,7 +223,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void wrongLengthIsCorruption() {
+    void wrongRecordLengthIsReportedAsCorruption() {
         int length = put(AT, KEY, VALUE, 42, 0);
         for (int wrong = RecordFormat.HEADER_LENGTH; wrong < length + 100; wrong++) {
             if (wrong != length) {
@@ -233,7 +233,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void noiseIsCorruption() {
+    void randomBytesAreReportedAsCorruption() {
         Random random = new Random(2);
         byte[] noise = new byte[200];
         for (int i = 0; i < 2000; i++) {
@@ -248,7 +248,7 @@ class RecordReaderTest {
 
     /** The lengths add up, although the value length is negative. */
     @Test
-    void negativeValueLengthIsCorruption() {
+    void negativeValueLengthIsReportedAsCorruption() {
         int length = RecordFormat.HEADER_LENGTH + KEY.length + 2;
         RecordFormat.putHeader(memory, AT, RecordFormat.PUT, RecordFormat.EXPIRY, 42, KEY.length, 0);
         int valueLengthAt = AT + 4;
@@ -257,7 +257,7 @@ class RecordReaderTest {
     }
 
     @Test
-    void recordCopiedElsewhereIsCorruption() {
+    void recordCopiedToAnotherLocationIsReportedAsCorruption() {
         int length = put(AT, KEY, VALUE, 42, 0);
         byte[] image = new byte[length];
         memory.get(AT, image);

@@ -87,7 +87,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void createWritesSyncedHeaderAndZeros() throws IOException {
+    void newSegmentHasSyncedHeaderFollowedByZeros() throws IOException {
         assertEquals(1, directory.count(FileOp.FORCE, name -> true));
         assertEquals(SegmentHeader.LENGTH, appender.position());
         assertEquals(SegmentHeader.LENGTH, appender.forced());
@@ -100,7 +100,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void preallocatedSegmentGetsLateFieldsOnActivation() throws IOException {
+    void activatingPreallocatedSegmentRecordsPredecessorLength() throws IOException {
         SegmentHeader header = new SegmentHeader(STORE, 99, 5, 98);
         SegmentAppender ahead = SegmentAppender.create(directory, header, 4096, retired::add, background);
         assertEquals(5, ahead.segment().minSequence());
@@ -172,7 +172,7 @@ class SegmentAppenderTest {
 
     /** Mapped writes must land on zero-filled bytes (the directory checks this), and read back like ordinary writes. */
     @Test
-    void smallAppendsUseTheMappingAndOthersWrite() throws IOException {
+    void smallAppendsUseMmapAndLargeOnesUseWriteCalls() throws IOException {
         appender = appender(64 << 20);
         Random random = new Random(2);
         byte[] expected = new byte[6 << 20];
@@ -270,7 +270,7 @@ class SegmentAppenderTest {
 
     /** A mapped write dirties its whole block, which the next fsync must then write. */
     @Test
-    void mappedWritesAreAvoidedWithFrequentFsyncs() throws IOException {
+    void appendsAvoidMmapWhenFsyncsAreFrequent() throws IOException {
         appender = appender(64 << 20);
         int unnoticed = 0;
         for (int i = 0; i < 8_000; i++) {
@@ -308,7 +308,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void capacityCanBeStretched() throws IOException {
+    void fullSegmentCanBeExtendedUpToItsMaximumCapacity() throws IOException {
         appender = appender(100_000);
         assertEquals(200_000, appender.maxCapacity());
         append(filled(99_000));
@@ -354,7 +354,7 @@ class SegmentAppenderTest {
 
     /** Zero fill is only an optimization, so records are written regardless. */
     @Test
-    void failedZeroFillIsIgnored() throws IOException {
+    void appendsSucceedEvenIfZeroFillFails() throws IOException {
         directory.rule((act, name, position, length) -> {
             if (act == FileOp.WRITE && length > 2000) {
                 throw new NoSpaceException(name, "full");
@@ -378,7 +378,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void fitsUpToCapacityOrAnythingWhenEmpty() throws IOException {
+    void appendMustFitTheCapacityUnlessSegmentIsEmpty() throws IOException {
         appender = appender(10_000);
         assertTrue(appender.fits(1 << 24));
         append(new byte[5000]);
@@ -409,7 +409,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void undoLeavesZeros() throws IOException {
+    void rolledBackAppendIsOverwrittenWithZeros() throws IOException {
         append(filled(5000));
         for (int torn : new int[] {1, 100, PAGE, 3 * PAGE + 17, 20_000}) {
             appender.reserve(20_000);
@@ -430,7 +430,7 @@ class SegmentAppenderTest {
      * failed.
      */
     @Test
-    void undoSyncsOnlyIfBytesWereWritten() throws IOException {
+    void appendRollbackFsyncsOnlyIfBytesWereWritten() throws IOException {
         append(filled(5000));
         appender.reserve(1000);
         int forces = directory.count(FileOp.FORCE, name -> true);
@@ -443,7 +443,7 @@ class SegmentAppenderTest {
 
     /** On a full disk, only already allocated pages can be written. */
     @Test
-    void undoTouchesOnlyNonZeroPages() throws IOException {
+    void appendRollbackWritesOnlyToNonZeroPages() throws IOException {
         append(filled(5000));
         appender.reserve(60_000);
         // A short write ends at the first page that could not be allocated.
@@ -465,7 +465,7 @@ class SegmentAppenderTest {
     }
 
     @Test
-    void failedExtensionChangesNothing() throws IOException {
+    void failedFileExtensionLeavesSegmentUnchanged() throws IOException {
         append(filled(1000));
         IOException full = new NoSpaceException("a segment", null);
         GateDirectory.Rule rule = directory.fail(FileOp.EXTEND, name -> true, full);

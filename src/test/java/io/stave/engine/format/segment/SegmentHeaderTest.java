@@ -28,7 +28,7 @@ class SegmentHeaderTest {
     }
 
     @Test
-    void everyFlippedBitIsCorruption() {
+    void everyBitFlipInSegmentHeaderIsReportedAsCorruption() {
         for (int bit = 0; bit < 8 * SegmentHeader.LENGTH; bit++) {
             byte[] bytes = HEADER.encode().array();
             bytes[bit >> 3] ^= (byte) (1 << (bit & 7));
@@ -39,7 +39,7 @@ class SegmentHeaderTest {
     }
 
     @Test
-    void everyTruncationIsCorruption() {
+    void truncatedSegmentHeaderIsReportedAsCorruption() {
         for (int length = 0; length < SegmentHeader.LENGTH; length++) {
             byte[] bytes = Arrays.copyOf(HEADER.encode().array(), length);
             assertThrows(CorruptionException.class, () -> read(bytes, STORE, 0xABC), length + " bytes");
@@ -57,7 +57,7 @@ class SegmentHeaderTest {
     }
 
     @Test
-    void newerVersionThrowsFormatVersionException() {
+    void newerSegmentVersionThrowsFormatVersionException() {
         ByteBuffer header = FileHeader.begin(SegmentHeader.MAGIC, SegmentHeader.VERSION + 1, STORE, 0xABC);
         FileHeader.writeChecksum(header);
         FormatVersionException e = assertThrows(FormatVersionException.class, () -> read(header.array(), STORE, 0xABC));
@@ -67,7 +67,7 @@ class SegmentHeaderTest {
     }
 
     @Test
-    void namesSortByIdAndOnlyCanonicalNamesParse() {
+    void segmentNamesSortByIdAndOnlyCanonicalOnesParse() {
         assertEquals("0000000000000abc.seg", SegmentNames.segment(0xABC));
         assertEquals(OptionalLong.of(0xABC), SegmentNames.parse("0000000000000abc.seg"));
         assertEquals(OptionalLong.of(-1), SegmentNames.parse(SegmentNames.segment(-1)));

@@ -28,12 +28,12 @@ class SegmentLinkTest {
     }
 
     @Test
-    void linkRoundTrips() throws IOException {
+    void predecessorLinkRoundTrips() throws IOException {
         assertEquals(4711, read(file(), HEADER));
     }
 
     @Test
-    void missingOrTruncatedLinkReadsAsZero() throws IOException {
+    void missingOrTruncatedPredecessorLinkReadsAsZero() throws IOException {
         assertEquals(0, read(Arrays.copyOf(HEADER.encode().array(), 200), HEADER));
         for (int length = SegmentHeader.LENGTH; length < SegmentHeader.LENGTH + SegmentLink.LENGTH; length++) {
             assertEquals(0, read(Arrays.copyOf(file(), length), HEADER), length + " bytes");
@@ -41,7 +41,7 @@ class SegmentLinkTest {
     }
 
     @Test
-    void everyBitFlipIsDetected() throws IOException {
+    void everyBitFlipInPredecessorLinkIsDetected() throws IOException {
         for (int bit = 0; bit < 8 * SegmentLink.LENGTH; bit++) {
             byte[] bytes = file();
             bytes[SegmentHeader.LENGTH + (bit >> 3)] ^= (byte) (1 << (bit & 7));
@@ -50,13 +50,13 @@ class SegmentLinkTest {
     }
 
     @Test
-    void linkOfAnotherSegmentIsIgnored() throws IOException {
+    void predecessorLinkOfAnotherSegmentIsIgnored() throws IOException {
         assertEquals(0, read(file(), new SegmentHeader(STORE, 9, 1, 7)));
         assertEquals(0, read(file(), new SegmentHeader(new StoreId(1, 3), 8, 1, 7)));
     }
 
     @Test
-    void scanSkipsLinkButIncludesItInTheDigest() throws IOException {
+    void scanSkipsPredecessorLinkButIncludesItInTheDigest() throws IOException {
         SegmentImage with = new SegmentImage(HEADER).link(4711).put("a", "1");
         List<SegmentImage.Seen> seen = new ArrayList<>();
         ScanResult result = with.scan(with.toBytes(), seen);
@@ -67,7 +67,7 @@ class SegmentLinkTest {
     }
 
     @Test
-    void linkAfterTheFirstRecordIsCorruption() throws IOException {
+    void predecessorLinkAfterFirstRecordIsReportedAsCorruption() throws IOException {
         SegmentImage image = new SegmentImage(HEADER).link(4711).put("a", "1");
         int end = image.end();
         ScanResult result = image.link(4711).put("b", "2").scan(image.toBytes(), new ArrayList<>());

@@ -140,7 +140,7 @@ class SegmentScannerProperties {
     }
 
     @Property(tries = 300)
-    void noiseAfterTheLogIsNeverReturned(@ForAll("steps") List<Step> steps, @ForAll byte[] noise) throws IOException {
+    void scanNeverReturnsRandomBytesAfterTheLog(@ForAll("steps") List<Step> steps, @ForAll byte[] noise) throws IOException {
         SegmentImage image = image(steps);
         int end = image.end();
         byte[] file = image.raw(noise).toBytes();

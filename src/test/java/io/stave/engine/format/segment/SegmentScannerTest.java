@@ -29,7 +29,7 @@ class SegmentScannerTest {
     private final List<Seen> seen = new ArrayList<>();
 
     @Test
-    void emptySegmentIsValidAndHasNoSequences() throws IOException {
+    void emptySegmentScansAsValidWithNoSequenceNumbers() throws IOException {
         ScanResult result = image.scan(image.toBytes(), seen);
         assertEquals(Stop.LIMIT, result.stop());
         assertEquals(SegmentHeader.LENGTH, result.end());
@@ -73,7 +73,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void zerosAreValidAtTheTailButNotInTheMiddle() throws IOException {
+    void scanAcceptsTrailingZerosButNotZerosBeforeData() throws IOException {
         image.put("a", "1");
         int end = image.end();
         image.raw(new byte[3000]);
@@ -113,7 +113,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void staleRecordEndsTheLog() throws IOException {
+    void scanStopsAtRecordWithOutOfOrderSequenceNumber() throws IOException {
         image.put("a", "1").put("b", "2");
         int end = image.end();
         image.add(RecordFormat.PUT, 0, 2, 0, "b", "stale");
@@ -130,7 +130,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void recordBelowTheBaseSequenceEndsTheLog() throws IOException {
+    void scanStopsAtRecordBelowSegmentsBaseSequence() throws IOException {
         SegmentImage later = new SegmentImage(new SegmentHeader(SegmentImage.STORE, 8, 100, 7));
         later.add(RecordFormat.PUT, 0, 99, 0, "a", "stale");
         assertEquals(Stop.STALE, later.scan(later.toBytes(), seen).stop());
@@ -155,7 +155,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void syncMarkerInsideABatchIsCorruption() throws IOException {
+    void syncMarkerInsideABatchIsReportedAsCorruption() throws IOException {
         image.putInBatch("b", "2").syncMarker(64).put("c", "3");
         ScanResult result = image.scan(image.toBytes(), seen);
         assertEquals(Stop.DAMAGE, result.stop());
@@ -165,7 +165,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void syncMarkerPointingForwardIsCorruption() throws IOException {
+    void syncMarkerBeyondItsOwnOffsetIsReportedAsCorruption() throws IOException {
         image.put("a", "1");
         int end = image.end();
         image.syncMarker(end + 1);
@@ -176,7 +176,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void trailingSyncMarkersBelongToTheLog() throws IOException {
+    void scanIncludesTrailingSyncMarkersInTheLog() throws IOException {
         image.put("a", "1").syncMarker(64);
         image.syncMarker(image.end());
         ScanResult result = image.scan(image.toBytes(), seen);
@@ -187,7 +187,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void unknownKindWithValidChecksumIsCorruption() throws IOException {
+    void unknownRecordTypeIsReportedAsCorruption() throws IOException {
         for (int[] header : new int[][] {{0, 0}, {5, 0}, {RecordFormat.PUT, 4}, {RecordFormat.TOMBSTONE, 1}}) {
             SegmentImage strange = new SegmentImage().put("a", "");
             int length = strange.end() - SegmentHeader.LENGTH;
@@ -217,7 +217,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void hugeLengthsAllocateNoMemory() throws IOException {
+    void hugeLengthInCorruptRecordCausesNoAllocation() throws IOException {
         image.put("a", "1");
         byte[] bytes = Arrays.copyOf(image.toBytes(), 64 * 1024);
         ByteBuffer header = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -233,7 +233,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void recordsAndBatchesLongerThanTheWindowAreRead() throws IOException {
+    void recordsAndBatchesLargerThanTheReadBufferAreScanned() throws IOException {
         String megabyte = "x".repeat(1024 * 1024);
         image.put("first", megabyte.repeat(16));
         image.putInBatch("a", megabyte)
@@ -296,7 +296,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void batchesThatFitInTheWindowAreReadOnce() throws IOException {
+    void batchThatFitsTheReadBufferIsReadOnlyOnce() throws IOException {
         for (int i = 0; i < 20_000; i++) {
             // Batches of up to 600,000 bytes.
             String value = "v".repeat(1 + i % 500);
@@ -319,7 +319,7 @@ class SegmentScannerTest {
 
     /** The batch is read twice, and the second read may return different bytes. */
     @Test
-    void oversizedBatchIsVerifiedAgainOnSecondPass() throws IOException {
+    void batchLargerThanReadBufferIsVerifiedAgainWhenReread() throws IOException {
         for (int i = 0; i < 2000; i++) {
             image.putInBatch("k" + i, "v".repeat(1000));
         }
@@ -332,7 +332,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void fileTruncatedDuringScanIsCorruption() throws IOException {
+    void fileTruncatedDuringScanIsReportedAsCorruption() throws IOException {
         image.put("a", "1").put("b", "x".repeat(100));
         byte[] bytes = image.toBytes();
         for (int length = SegmentHeader.LENGTH; length < bytes.length; length++) {
@@ -417,7 +417,7 @@ class SegmentScannerTest {
     }
 
     @Test
-    void resumedScanRejectsStaleSequences() throws IOException {
+    void resumedScanRejectsOutOfOrderSequenceNumbers() throws IOException {
         image.put("a", "1").put("b", "2");
         byte[] bytes = image.toBytes();
         long from = image.records.get(0).end();

@@ -32,7 +32,7 @@ class SegmentTest {
     }
 
     @Test
-    void startsActiveAndEmpty() {
+    void newSegmentIsActiveAndEmpty() {
         assertEquals(Segment.State.ACTIVE, segment.state());
         assertEquals("0000000000000abc.seg", segment.name());
         assertEquals(0xabc, segment.handle());
@@ -44,7 +44,7 @@ class SegmentTest {
     }
 
     @Test
-    void accountsForEveryByte() {
+    void segmentStatsAccountForEveryByte() {
         segment.appended(SegmentHeader.LENGTH + 1000, 110);
         assertEquals(1000, segment.deadBytes(), "nothing is published yet");
         segment.addLive(300);
@@ -59,7 +59,7 @@ class SegmentTest {
     }
 
     @Test
-    void isSealedOnce() {
+    void segmentCanBeSealedOnlyOnce() {
         segment.seal(77);
         assertEquals(Segment.State.SEALED, segment.state());
         assertEquals(77, segment.digest());
@@ -75,7 +75,7 @@ class SegmentTest {
     }
 
     @Test
-    void evaluatedTombstonesBecomeDueWhenDebtIsPaid() {
+    void keptTombstonesAreRecheckedOnceOlderDataIsReclaimed() {
         assertFalse(segment.tombstonesDue(), "there is none");
         segment.addTombstone(50);
         assertTrue(segment.tombstonesDue());
@@ -90,7 +90,7 @@ class SegmentTest {
     }
 
     @Test
-    void canBeMarkedDamagedAndDropped() {
+    void segmentCanBeMarkedCorruptAndDropped() {
         segment.markDamaged();
         segment.drop();
         assertTrue(segment.damaged() && segment.state() == Segment.State.DROPPED);

@@ -38,7 +38,7 @@ class SegmentWalkTest {
     }
 
     @Test
-    void returnsAllRecordsFromAnyStartRecord() throws IOException {
+    void iterationFromAnyRecordReturnsAllLaterRecords() throws IOException {
         fill();
         for (int i = 0; i < image.records.size(); i++) {
             open(image.toBytes(), image.records.get(i).offset(), image.end());
@@ -49,7 +49,7 @@ class SegmentWalkTest {
     }
 
     @Test
-    void stopsAtTheEndOffset() throws IOException {
+    void iterationStopsAtTheEndOffset() throws IOException {
         fill();
         long end = image.records.get(2).offset();
         open(image.toBytes(), SegmentHeader.LENGTH, end);
@@ -58,7 +58,7 @@ class SegmentWalkTest {
     }
 
     @Test
-    void recordsLongerThanTheWindowAreRead() throws IOException {
+    void iterationReadsRecordsLargerThanItsBuffer() throws IOException {
         image.put("a", "1").put("b", "2".repeat(3 << 20)).put("c", "3");
         open(image.toBytes(), SegmentHeader.LENGTH, image.end());
         assertEquals(image.records, rest());
@@ -91,7 +91,7 @@ class SegmentWalkTest {
     }
 
     @Test
-    void truncatedFileIsCorruption() {
+    void truncatedSegmentIsReportedAsCorruption() {
         fill();
         for (int cut : new int[] {image.end() - 3, image.end() - RecordFormat.SYNC_MARKER_LENGTH, 70}) {
             open(Arrays.copyOf(image.toBytes(), cut), SegmentHeader.LENGTH, image.end());
@@ -103,7 +103,7 @@ class SegmentWalkTest {
     }
 
     @Test
-    void recordImageInsideAValueIsNotAValidStart() throws IOException {
+    void iterationCannotStartAtRecordEmbeddedInAValue() throws IOException {
         image.put("a", "1");
         String record = SegmentImage.text(image.toBytes()).substring(SegmentHeader.LENGTH);
         image.put("b", record);

@@ -18,7 +18,7 @@ class SyncMarkerSearchProperties {
     private static final int LENGTH = RecordFormat.SYNC_MARKER_LENGTH;
 
     @Property(tries = 300)
-    void furthestSyncMarkerIsFoundAtAnyOffset(
+    void searchFindsTheFurthestSyncMarkerAtAnyOffset(
             @ForAll @Size(max = 200) byte[] noise,
             @ForAll @Size(max = 100) byte[] more,
             @ForAll @IntRange(max = 400) int from)
@@ -38,7 +38,7 @@ class SyncMarkerSearchProperties {
     }
 
     @Example
-    void syncMarkerAcrossTwoWindowsIsFound() throws IOException {
+    void searchFindsSyncMarkerSpanningTwoReadBuffers() throws IOException {
         int window = 1024 * 1024;
         for (int start = window - LENGTH - 1; start <= window + 1; start++) {
             SegmentImage image = new SegmentImage();
@@ -48,7 +48,7 @@ class SyncMarkerSearchProperties {
     }
 
     @Example
-    void searchStopsAfterAMebibyteOfZeros() throws IOException {
+    void syncMarkerSearchStopsAfterOneMiBOfZeros() throws IOException {
         int window = 1024 * 1024;
         SegmentImage image = new SegmentImage().put("a", "1");
         int first = image.end();
@@ -79,7 +79,7 @@ class SyncMarkerSearchProperties {
     }
 
     @Example
-    void syncMarkerPointingForwardIsIgnored() throws IOException {
+    void syncMarkerBeyondItsOwnOffsetIsIgnored() throws IOException {
         SegmentImage image = new SegmentImage();
         assertEquals(0, search(image, image.syncMarker(image.end() + 1).toBytes(), 0));
     }
@@ -89,7 +89,7 @@ class SyncMarkerSearchProperties {
      * boundaries.
      */
     @Example
-    void imagesInsideAValueAreNeitherSyncMarkersNorRecords() throws IOException {
+    void logBytesEmbeddedInAValueAreNotParsedAsRecordsOrMarkers() throws IOException {
         SegmentImage source =
                 new SegmentImage().put("victim", "old").syncMarker(64).put("other", "x");
         String copy = SegmentImage.text(source.toBytes()).substring(SegmentHeader.LENGTH);
