@@ -45,9 +45,9 @@ class CloseRacesTest {
                 .start();
         boolean ended = process.waitFor(600, TimeUnit.SECONDS);
         process.destroyForcibly().waitFor();
-        String said = Files.readString(out);
-        assertTrue(ended, "it hangs\n" + said);
-        assertEquals(0, process.exitValue(), said);
-        assertTrue(said.contains("DONE " + ROUNDS), said);
+        String output = Files.readString(out);
+        assertTrue(ended, "the child process hangs\n" + output);
+        assertEquals(0, process.exitValue(), output);
+        assertTrue(output.contains("DONE " + ROUNDS), output);
     }
 }

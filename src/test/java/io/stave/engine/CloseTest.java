@@ -180,7 +180,7 @@ class CloseTest {
     void closeFsyncsUnsyncedWrites() throws IOException {
         store.put(KEY, VALUE, WriteOptions.defaults().durability(Durability.OS));
         store.put(VALUE, KEY, WriteOptions.defaults().durability(Durability.interval(Duration.ofHours(1))));
-        assertEquals(1, directory.count(FileOp.FORCE, GateDirectory::segment), "only the header was forced");
+        assertEquals(1, directory.count(FileOp.FORCE, GateDirectory::segment), "only the header was synced");
         store.close();
         assertTrue(directory.count(FileOp.FORCE, GateDirectory::segment) >= 2);
     }

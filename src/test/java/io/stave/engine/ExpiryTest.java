@@ -48,7 +48,7 @@ class ExpiryTest {
     private Stave store = Engine.open(directory, options, true);
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -259,7 +259,7 @@ class ExpiryTest {
         clock.advance(-1);
         assertFalse(shows(store, KEY));
         assertFalse(shows(store, OTHER));
-        assertTrue(shows(store, VALUE), "nobody has deleted it");
+        assertTrue(shows(store, VALUE), "the key was never deleted");
         assertEquals(2, store.stats().operations().deletes());
         reopen();
         assertFalse(shows(store, KEY));
@@ -333,7 +333,7 @@ class ExpiryTest {
     @Test
     void batchReadsTheClockOnceForConditionsAndOnceForTtls() {
         store.close();
-        store = Engine.open(new SimulatedDirectory(), options.clock(hasty()), true);
+        store = Engine.open(new SimulatedDirectory(), options.clock(tickingClock()), true);
         for (int i = 0; i < 20; i++) {
             WriteOptions together =
                     WriteOptions.defaults().expiry(clock.instant().plusMillis(10));
@@ -351,7 +351,7 @@ class ExpiryTest {
     }
 
     /** Returns a clock that advances by a millisecond on every read. */
-    private InstantSource hasty() {
+    private InstantSource tickingClock() {
         return () -> {
             clock.advance(1);
             return clock.instant();

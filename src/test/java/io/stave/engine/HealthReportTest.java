@@ -147,7 +147,7 @@ class HealthReportTest {
                             && room(store).spareBytes() > 700;
                 }
             } catch (StoreFullException e) {
-                assertTrue(low, "the first put was refused without warning");
+                assertTrue(low, "the first put was rejected without a low-disk warning");
             }
             StoreHealth health = store.health();
             assertTrue(health.live() && health.writable() && health.lastForceSucceeded());
@@ -156,7 +156,7 @@ class HealthReportTest {
             assertTrue(room(store).spareBytes() < 700, health::describe);
             assertTrue(health.problems().get(0).contains("is low"), health::describe);
 
-            disk.takeWhatIsFree();
+            disk.fillDisk();
             assertEquals(DiskRoom.Level.EXHAUSTED, exhausted(store).level());
 
             disk.capacity(1 << 30);

@@ -26,7 +26,7 @@ abstract class HistoricBugs {
     Stave store = Engine.open(directory, OPTIONS, true);
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 

@@ -248,7 +248,7 @@ class HistoricBugsTest extends HistoricBugs {
         for (int i = 0; i < values.size(); i++) {
             store.put(key("image " + i), values.get(i), UNSYNCED);
         }
-        powerCutThatKeepsAll();
+        crashWithoutDataLoss();
         store.merge();
         reopen();
         assertFalse(store.contains(key("k")));
@@ -258,7 +258,7 @@ class HistoricBugsTest extends HistoricBugs {
         }
     }
 
-    private void powerCutThatKeepsAll() {
+    private void crashWithoutDataLoss() {
         directory = directory.crash(CrashState.everything());
         store = Engine.open(directory, OPTIONS, true);
     }

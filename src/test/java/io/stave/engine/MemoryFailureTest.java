@@ -75,7 +75,7 @@ class MemoryFailureTest {
                 assertTrue(directory.failures() > 0, e::toString);
             }
             calls = directory.failures();
-            assertTrue(n > 1 || calls > 0, "no memory was asked for");
+            assertTrue(n > 1 || calls > 0, "no memory was allocated");
             assertEquals(List.of(), directory.leaks());
         }
     }
@@ -148,7 +148,7 @@ class MemoryFailureTest {
             assertArrayEquals(new byte[] {0}, store.get(key(0)));
             assertThrows(StoreFailedException.class, () -> store.put(key(0), new byte[0]));
         } catch (StaveException e) {
-            throw new AssertionError("closing a store that has stopped", e);
+            throw new AssertionError("close of a stopped store failed", e);
         }
         assertEquals(List.of(), directory.leaks());
         try (Stave store = Engine.open(directory.afterCrash(CrashState.everything()), OPTIONS, true)) {
@@ -215,6 +215,6 @@ class MemoryFailureTest {
             }
             assertEquals(List.of(), after.leaks());
         }
-        assertTrue(opened > 0, "no hint was left out");
+        assertTrue(opened > 0, "no hint was skipped");
     }
 }

@@ -37,7 +37,7 @@ class MovedStoreTest {
 
     @Test
     void writerFollowsMovedDirectoryAndIgnoresOldPath() throws IOException {
-        assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "there is no /proc/self/fd");
+        assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "requires /proc/self/fd");
         Path path = root.resolve("data");
         Path moved = root.resolve("data.old");
         try (Stave old = Stave.open(path)) {
@@ -81,14 +81,14 @@ class MovedStoreTest {
         Stave store = Stave.open(path);
         store.put(KEY, KEY);
         while (Files.exists(path)) {
-            deleteWhatIsThere(path);
+            deleteExistingFiles(path);
         }
         StoreFailedException stopped = assertThrows(StoreFailedException.class, store::close);
         assertTrue(stopped.getCause() instanceof LockLostException, stopped::toString);
     }
 
     /** The store may be replacing its STATS file concurrently. */
-    private static void deleteWhatIsThere(Path path) throws IOException {
+    private static void deleteExistingFiles(Path path) throws IOException {
         try (Stream<Path> all = Files.list(path)) {
             for (Path file : all.toList()) {
                 Files.deleteIfExists(file);

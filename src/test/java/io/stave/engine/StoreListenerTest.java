@@ -41,42 +41,42 @@ class StoreListenerTest {
             Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
 
     private SimulatedDirectory disk = new SimulatedDirectory();
-    private final List<Object> heard = Collections.synchronizedList(new ArrayList<>());
+    private final List<Object> received = Collections.synchronizedList(new ArrayList<>());
     private final List<String> threads = Collections.synchronizedList(new ArrayList<>());
 
     /** Records each event, then passes it to a hook. */
     private class Recorder implements StoreListener {
         void then(Object notice) {}
 
-        private void hear(Object notice) {
-            heard.add(notice);
+        private void receive(Object notice) {
+            received.add(notice);
             threads.add(Thread.currentThread().getName());
             then(notice);
         }
 
         @Override
         public void rolled(Roll roll) {
-            hear(roll);
+            receive(roll);
         }
 
         @Override
         public void merged(MergeReport report) {
-            hear(report);
+            receive(report);
         }
 
         @Override
         public void corrupted(CorruptionException damage) {
-            hear(damage);
+            receive(damage);
         }
 
         @Override
         public void diskRoomChanged(DiskRoom room) {
-            hear(room);
+            receive(room);
         }
 
         @Override
         public void stopped(StoreFailedException failure) {
-            hear(failure);
+            receive(failure);
         }
     }
 
@@ -91,13 +91,13 @@ class StoreListenerTest {
     }
 
     /** Closing a store closes its directory, so the next store needs a copy of the disk. */
-    private void plugInAgain() {
+    private void copyDiskForReopen() {
         disk = disk.crash(CrashState.everything());
     }
 
-    private <T> List<T> heard(Class<T> type) {
-        synchronized (heard) {
-            return heard.stream().filter(type::isInstance).map(type::cast).toList();
+    private <T> List<T> received(Class<T> type) {
+        synchronized (received) {
+            return received.stream().filter(type::isInstance).map(type::cast).toList();
         }
     }
 
@@ -118,8 +118,8 @@ class StoreListenerTest {
             put(store, 0, 20);
             report = store.merge();
         }
-        List<StoreListener.Roll> rolls = heard(StoreListener.Roll.class);
-        assertTrue(rolls.size() >= 6, heard::toString);
+        List<StoreListener.Roll> rolls = received(StoreListener.Roll.class);
+        assertTrue(rolls.size() >= 6, received::toString);
         for (int i = 1; i < segments.size(); i++) {
             StoreListener.Roll roll = rolls.get(i - 1);
             assertEquals(segments.get(i).fileName(), roll.fileName());
@@ -127,11 +127,11 @@ class StoreListenerTest {
             assertEquals(segments.get(i - 1).length(), roll.previousLength());
             assertTrue(roll.nanos() > 0);
         }
-        MergeReport told = heard(MergeReport.class).get(0);
-        assertEquals(report.inputs(), told.inputs());
-        assertEquals(report.bytesReclaimed(), told.bytesReclaimed());
-        assertEquals(rolls.size() + 1, heard.size());
-        assertSame(told, heard.get(heard.size() - 1), "it came last");
+        MergeReport reported = received(MergeReport.class).get(0);
+        assertEquals(report.inputs(), reported.inputs());
+        assertEquals(report.bytesReclaimed(), reported.bytesReclaimed());
+        assertEquals(rolls.size() + 1, received.size());
+        assertSame(reported, received.get(received.size() - 1), "the stop event comes last");
         assertEquals(List.of("stave-notify"), threads.stream().distinct().toList());
     }
 
@@ -141,10 +141,10 @@ class StoreListenerTest {
         try (Stave store = Engine.open(disk, options, false)) {
             Background.await(() -> {
                 put(store, 0, 50);
-                return !heard(MergeReport.class).isEmpty();
+                return !received(MergeReport.class).isEmpty();
             });
         }
-        assertFalse(heard(MergeReport.class).get(0).isEmpty());
+        assertFalse(received(MergeReport.class).get(0).isEmpty());
     }
 
     @Test
@@ -157,8 +157,8 @@ class StoreListenerTest {
             file = damage(first);
             assertEquals(List.of(first.id()), store.merge(List.of(first.id())).damagedSegments());
         }
-        assertEquals(1, heard(CorruptionException.class).size(), heard::toString);
-        assertEquals(file, heard(CorruptionException.class).get(0).file());
+        assertEquals(1, received(CorruptionException.class).size(), received::toString);
+        assertEquals(file, received(CorruptionException.class).get(0).file());
     }
 
     @Test
@@ -168,7 +168,7 @@ class StoreListenerTest {
             put(store, 0, 20);
             first = store.stats().segments().get(0);
         }
-        plugInAgain();
+        copyDiskForReopen();
         String file = damage(first);
         int met = 0;
         try (Stave store = open(new Recorder())) {
@@ -180,12 +180,12 @@ class StoreListenerTest {
                 }
             }
             assertEquals(2, met);
-            Background.await(() -> heard(CorruptionException.class).size() == 1);
+            Background.await(() -> received(CorruptionException.class).size() == 1);
         }
-        assertEquals(1, heard(CorruptionException.class).size(), heard::toString);
-        assertEquals(file, heard(CorruptionException.class).get(0).file());
-        heard.clear();
-        plugInAgain();
+        assertEquals(1, received(CorruptionException.class).size(), received::toString);
+        assertEquals(file, received(CorruptionException.class).get(0).file());
+        received.clear();
+        copyDiskForReopen();
         try (ReadOnlyStave reader = ReadOnlyEngine.open(disk, OPTIONS.listener(new Recorder()), false)) {
             for (int i = 0; i < 20; i++) {
                 byte[] key = Keys.value(i, 8);
@@ -197,9 +197,9 @@ class StoreListenerTest {
             }
         }
         assertEquals(3, met);
-        assertEquals(1, heard(CorruptionException.class).size(), heard::toString);
-        heard.clear();
-        plugInAgain();
+        assertEquals(1, received(CorruptionException.class).size(), received::toString);
+        received.clear();
+        copyDiskForReopen();
         try (Stave store = open(new Recorder());
                 var snapshot = store.snapshot();
                 var entries = snapshot.entries()) {
@@ -209,7 +209,7 @@ class StoreListenerTest {
                 }
             });
         }
-        assertEquals(1, heard(CorruptionException.class).size(), heard::toString);
+        assertEquals(1, received(CorruptionException.class).size(), received::toString);
     }
 
     @Test
@@ -217,11 +217,11 @@ class StoreListenerTest {
         disk.capacity(120_000);
         try (Stave store = open(new Recorder())) {
             assertThrows(StoreFullException.class, () -> put(store, 0, 10_000));
-            Background.await(() -> !heard(DiskRoom.class).isEmpty());
+            Background.await(() -> !received(DiskRoom.class).isEmpty());
             disk.capacity(1 << 30);
             put(store, 0, 20);
         }
-        List<DiskRoom> rooms = heard(DiskRoom.class);
+        List<DiskRoom> rooms = received(DiskRoom.class);
         assertEquals(DiskRoom.Level.LOW, rooms.get(0).level());
         assertEquals(DiskRoom.Level.AMPLE, rooms.get(rooms.size() - 1).level());
         assertTrue(rooms.get(0).usableBytes() <= 120_000);
@@ -235,11 +235,12 @@ class StoreListenerTest {
             StoreFailedException first = assertThrows(StoreFailedException.class, () -> put(store, 1, 2));
             assertThrows(StoreFailedException.class, () -> put(store, 2, 3));
             disk.heal();
-            Background.await(() -> !heard(StoreFailedException.class).isEmpty());
+            Background.await(() -> !received(StoreFailedException.class).isEmpty());
             assertSame(
-                    first.getCause(), heard(StoreFailedException.class).get(0).getCause());
+                    first.getCause(),
+                    received(StoreFailedException.class).get(0).getCause());
         }
-        assertEquals(1, heard(StoreFailedException.class).size());
+        assertEquals(1, received(StoreFailedException.class).size());
     }
 
     @Test
@@ -247,7 +248,7 @@ class StoreListenerTest {
         StoreListener broken = new Recorder() {
             @Override
             void then(Object notice) {
-                if (heard.size() % 2 == 0) {
+                if (received.size() % 2 == 0) {
                     throw new AssertionError("broken");
                 }
                 throw new IllegalStateException("broken");
@@ -260,9 +261,9 @@ class StoreListenerTest {
             assertTrue(store.health().ready(), () -> store.health().describe());
             assertEquals(20, store.stats().keys());
         }
-        assertFalse(heard(MergeReport.class).isEmpty());
-        assertTrue(heard.size() > 5);
-        plugInAgain();
+        assertFalse(received(MergeReport.class).isEmpty());
+        assertTrue(received.size() > 5);
+        copyDiskForReopen();
         try (Stave store = open(StoreListener.NONE)) {
             assertEquals(20, store.stats().keys());
         }
@@ -291,12 +292,12 @@ class StoreListenerTest {
                 > 1);
         assertNotNull(store.get(Keys.value(7, 8)));
         hangs.await();
-        assertEquals(1, heard.size(), "it hangs in the first");
+        assertEquals(1, received.size(), "the listener is blocked in the first event");
         Background<Boolean> close = Background.start(store::close).awaitWaiting();
-        assertFalse(close.done(), "the close waits until all is told");
+        assertFalse(close.done(), "close waits until all events are delivered");
         release.countDown();
         close.join();
-        assertTrue(heard.size() > 5);
+        assertTrue(received.size() > 5);
     }
 
     @Test
@@ -320,7 +321,7 @@ class StoreListenerTest {
         store.merge();
         Background.await(() -> !store.health().live());
         store.close();
-        plugInAgain();
+        copyDiskForReopen();
         try (Stave again = open(StoreListener.NONE)) {
             assertEquals(21, again.stats().keys());
         }

@@ -46,7 +46,7 @@ class ThreadShortageTest {
     }
 
     @AfterEach
-    void giveThreads() {
+    void allowThreads() {
         NO_THREADS.remove();
     }
 

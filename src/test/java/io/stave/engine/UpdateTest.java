@@ -231,7 +231,7 @@ class UpdateTest {
         store.put(KEY, VALUE);
         assertNull(store.getEntry(KEY).expiry());
         store.put(KEY, VALUE, MINUTE.keepExpiry(true));
-        assertNull(store.getEntry(KEY).expiry(), "it was never to expire, and that is kept too");
+        assertNull(store.getEntry(KEY).expiry(), "the absence of an expiry is preserved too");
     }
 
     /** This lets a per-minute rate limiter use a single call. */

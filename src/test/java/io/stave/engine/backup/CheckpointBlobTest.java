@@ -139,7 +139,7 @@ class CheckpointBlobTest {
                 .mapToLong(SegmentStats::id)
                 .max()
                 .orElseThrow();
-        assertTrue(newest < output, "it is in " + newest + ", the older one in " + output);
+        assertTrue(newest < output, "the newest record is in segment " + newest + ", the older one in " + output);
         checkpoint(target);
         SimulatedDirectory restored = new SimulatedDirectory();
         Restore.copy(target, Restore.verified(target), restored, 0);

@@ -45,15 +45,15 @@ class CheckpointCrashTest extends CheckpointStores {
                         continue;
                     }
                     SimulatedDirectory after = replay.afterCrash(state);
-                    String spot = replay.point() + " " + state;
+                    String crashCase = replay.point() + " " + state;
                     if (after.list().contains(ManifestFile.NAME)) {
-                        assertEquals(content, content(after), spot);
+                        assertEquals(content, content(after), crashCase);
                     } else if (segments(after) > 0) {
-                        assertThrows(CorruptionException.class, () -> open(copyOf(after)), spot);
+                        assertThrows(CorruptionException.class, () -> open(copyOf(after)), crashCase);
                     }
                     if (states / STEP % AGAIN == 0) {
                         checkpoint(after);
-                        assertEquals(content, content(after), spot);
+                        assertEquals(content, content(after), crashCase);
                     }
                 }
                 if (!replay.hasNext()) {
@@ -89,13 +89,13 @@ class CheckpointCrashTest extends CheckpointStores {
                         continue;
                     }
                     SimulatedDirectory after = replay.afterCrash(state);
-                    String spot = replay.point() + " " + state;
+                    String crashCase = replay.point() + " " + state;
                     Map<String, String> content = content(after);
-                    assertTrue(content.equals(before) || content.equals(now), spot);
+                    assertTrue(content.equals(before) || content.equals(now), crashCase);
                     found[content.equals(before) ? 0 : 1]++;
                     if ((found[0] + found[1]) % AGAIN == 0) {
                         checkpoint(after);
-                        assertEquals(now, content(after), spot);
+                        assertEquals(now, content(after), crashCase);
                     }
                 }
                 if (!replay.hasNext()) {

@@ -33,12 +33,12 @@ abstract class CheckpointStores {
     final Stave store = open(disk);
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
     @AfterEach
-    void nothingIsLeftOpen() {
+    void assertNothingIsLeftOpen() {
         store.close();
         assertEquals(List.of(), disk.leaks());
     }

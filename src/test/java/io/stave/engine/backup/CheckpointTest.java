@@ -91,7 +91,7 @@ class CheckpointTest extends CheckpointStores {
             assertEquals(
                     reader.stats().segments().size(), reader.recoveryReport().segmentsFromHints());
         }
-        assertEquals(0, there.operations(), "it was not written to");
+        assertEquals(0, there.operations(), "the checkpoint was not modified");
     }
 
     @Test
@@ -199,7 +199,7 @@ class CheckpointTest extends CheckpointStores {
         });
         checkpoint(gate);
         assertEquals(then, content(target));
-        assertEquals(0, store.stats().space().pinnedBytes(), "what was held is let go");
+        assertEquals(0, store.stats().space().pinnedBytes(), "pinned segments are released");
     }
 
     @Test
@@ -334,7 +334,10 @@ class CheckpointTest extends CheckpointStores {
             assertTrue(String.valueOf(corrupt.getMessage()).contains(SegmentNames.segment(last.id())));
         }
         assertEquals(before, content(target));
-        assertEquals(ManifestFile.read(target).segments().size(), segments(target), "what was brought is gone");
+        assertEquals(
+                ManifestFile.read(target).segments().size(),
+                segments(target),
+                "the files copied by the failed checkpoint are deleted");
     }
 
     @Test
@@ -343,7 +346,7 @@ class CheckpointTest extends CheckpointStores {
         target.refuseLinks();
         target.capacity(10_000);
         assertThrows(StoreFullException.class, () -> checkpoint(target));
-        assertEquals(0, segments(target), "what was written is deleted again");
+        assertEquals(0, segments(target), "partially copied files are deleted");
         write(30, 10);
         target.capacity(1 << 20);
         checkpoint(target);
@@ -383,22 +386,22 @@ class CheckpointTest extends CheckpointStores {
                     }
                     k += STEP;
                     there.failAt(k, fault);
-                    String spot = fault + " " + k;
+                    String crashCase = fault + " " + k;
                     try {
                         checkpoint(there);
-                        assertEquals(after, content(there), spot);
+                        assertEquals(after, content(there), crashCase);
                     } catch (StaveException e) {
-                        assertFalse(e instanceof CorruptionException, () -> spot + ": " + e);
+                        assertFalse(e instanceof CorruptionException, () -> crashCase + ": " + e);
                     }
                     failures = there.failures();
-                    assertEquals(List.of(), there.leaks(), spot);
+                    assertEquals(List.of(), there.leaks(), crashCase);
                     there.heal();
                     for (CrashState state : List.of(CrashState.everything(), CrashState.syncedOnly())) {
                         Map<String, String> found = content(there.afterCrash(state));
-                        assertTrue(found.equals(before) || found.equals(after), spot);
+                        assertTrue(found.equals(before) || found.equals(after), crashCase);
                     }
                     checkpoint(there);
-                    assertEquals(after, content(there), spot);
+                    assertEquals(after, content(there), crashCase);
                 } while (failures > 0);
                 assertTrue(k > STEP, fault + ": only " + k);
             }

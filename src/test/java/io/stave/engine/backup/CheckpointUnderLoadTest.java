@@ -101,11 +101,11 @@ class CheckpointUnderLoadTest {
                 long round = first == null ? 0 : ByteBuffer.wrap(first).getLong();
                 assertTrue(round >= before[writer], "round " + before[writer] + " is missing, found " + round);
                 for (int i = 1; i < KEYS; i++) {
-                    assertArrayEquals(first, store.get(key(writer, i)), "a part of a batch");
+                    assertArrayEquals(first, store.get(key(writer, i)), "partial batch");
                 }
                 byte[] alone = store.get(key(writer, KEYS));
                 long last = alone == null ? 0 : ByteBuffer.wrap(alone).getLong();
-                assertTrue(last == round || last == round + 1, round + " without what was written before: " + last);
+                assertTrue(last == round || last == round + 1, round + " is present without an earlier write: " + last);
             }
         }
     }

@@ -43,6 +43,6 @@ class FileCopierTest {
         });
         assertThrows(StoreClosedException.class, () -> copier.transfer(log.sealed()));
         assertTrue(closed.get(), "the segment was not read");
-        assertEquals(2, target.count(FileOp.READ, GateDirectory::segment), "the header, and the first of its windows");
+        assertEquals(2, target.count(FileOp.READ, GateDirectory::segment), "the header and the first read buffer");
     }
 }

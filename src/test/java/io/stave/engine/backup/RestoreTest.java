@@ -188,9 +188,9 @@ class RestoreTest {
                 byte[] bad = good.clone();
                 bad[at] ^= 4;
                 Files.write(file, bad);
-                String spot = file + " " + at;
-                assertThrows(CorruptionException.class, () -> Stave.restore(copy, restored), spot);
-                assertFalse(Files.exists(restored), spot);
+                String crashCase = file + " " + at;
+                assertThrows(CorruptionException.class, () -> Stave.restore(copy, restored), crashCase);
+                assertFalse(Files.exists(restored), crashCase);
             }
             Files.write(file, good);
         }
@@ -213,7 +213,7 @@ class RestoreTest {
             CheckpointStores.write(store, 0, 3);
             store.checkpoint(checkpoint);
             long length = Files.size(segments(storePath).get(0));
-            assertTrue(length > manifest(storePath).segments().get(0).length(), "there are zeros");
+            assertTrue(length > manifest(storePath).segments().get(0).length(), "the file has a zero-filled tail");
             content(checkpoint);
             assertEquals(length, Files.size(segments(storePath).get(0)));
         }

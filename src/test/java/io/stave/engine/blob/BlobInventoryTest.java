@@ -80,7 +80,7 @@ class BlobInventoryTest extends BlobStore {
         assertEquals(1, before.size());
         assertRefused();
         assertEquals(before, blobs());
-        beginAnew();
+        resetStore();
     }
 
     @Test
@@ -92,7 +92,7 @@ class BlobInventoryTest extends BlobStore {
         }
         assertRefused();
         assertEquals(1, blobs().size());
-        beginAnew();
+        resetStore();
     }
 
     @Test
@@ -138,7 +138,7 @@ class BlobInventoryTest extends BlobStore {
         assertThrows(FormatVersionException.class, this::open);
         directory = refused.afterCrash(CrashState.everything());
         assertEquals(List.of(journal), uploads());
-        beginAnew();
+        resetStore();
     }
 
     /** Its id was never reserved in this store. */
@@ -148,7 +148,7 @@ class BlobInventoryTest extends BlobStore {
         BlobOutput.create(directory, new StoreId(1, 2), 1, CHUNK).close();
         assertRefused();
         assertEquals(1, blobs().size());
-        beginAnew();
+        resetStore();
     }
 
     private void assertRefused() {
@@ -157,7 +157,7 @@ class BlobInventoryTest extends BlobStore {
         directory = refused.afterCrash(CrashState.everything());
     }
 
-    private void beginAnew() {
+    private void resetStore() {
         directory = new SimulatedDirectory();
         open();
     }

@@ -140,7 +140,7 @@ class BlobReaderTest extends BlobStore {
         Snapshot snapshot = store.snapshot();
         store.put(KEY, bytes(2, 3000));
         store.put(KEY, bytes(3, 3000));
-        assertEquals(3, blobs().size(), "those that came and went meanwhile stay as well");
+        assertEquals(3, blobs().size(), "blobs created and replaced since the snapshot are kept too");
         try (Snapshot.Cursor<Entry> entries = snapshot.entries()) {
             assertArrayEquals(bytes(1, 3000), entries.next().value());
         }
@@ -220,7 +220,7 @@ class BlobReaderTest extends BlobStore {
         for (int length = 0; length < sound.length; length += 13) {
             directory.damage(name, Arrays.copyOf(sound, length));
             open();
-            assertThrows(CorruptionException.class, () -> store.get(KEY), "cut to " + length);
+            assertThrows(CorruptionException.class, () -> store.get(KEY), "truncated to " + length);
             closeStore();
         }
         directory.damage(name, sound);

@@ -74,13 +74,13 @@ abstract class BlobStore {
     /** Simulates a power failure and reopens the store. */
     void crash(CrashState state) {
         SimulatedDirectory after = directory.crash(state);
-        forget();
+        closeQuietly();
         directory = after;
         store = Engine.open(directory, options, true);
     }
 
     /** Closes a crashed store, ignoring failures. */
-    private void forget() {
+    private void closeQuietly() {
         try {
             store.close();
         } catch (RuntimeException e) {

@@ -75,7 +75,7 @@ class BlobUploadTest extends BlobStore {
             upload.write(1, ByteBuffer.wrap(bytes(2, CHUNK)));
             int before = directory.operations();
             upload.write(1, ByteBuffer.wrap(bytes(2, CHUNK)));
-            assertEquals(before, directory.operations(), "the same bytes cost nothing");
+            assertEquals(before, directory.operations(), "resending identical bytes causes no I/O");
             upload.write(0, chunk(0));
             upload.write(1, ByteBuffer.wrap(bytes(3, 40)));
             upload.commit(WriteOptions.defaults().timeToLive(Duration.ofSeconds(1)));

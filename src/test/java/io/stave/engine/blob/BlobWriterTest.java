@@ -208,7 +208,7 @@ class BlobWriterTest extends BlobStore {
     void oldBlobIsKeptUntilNewRecordIsSynced() throws IOException {
         store.put(KEY, bytes(1, 3000));
         store.put(KEY, bytes(2, 10), WriteOptions.defaults().durability(Durability.OS));
-        assertEquals(List.of(), blobs(), "it is forced, for it has made a blob superfluous");
+        assertEquals(List.of(), blobs(), "a write that replaces a blob is synced, which frees the blob");
         crash(CrashState.syncedOnly());
         assertArrayEquals(bytes(2, 10), store.get(KEY));
     }
@@ -232,7 +232,7 @@ class BlobWriterTest extends BlobStore {
         store.put(KEY, bytes(1, 3000));
         BlobWriter writer = store.openWriter(OTHER);
         writer.write(ByteBuffer.wrap(bytes(2, 5000)));
-        directory.takeWhatIsFree();
+        directory.fillDisk();
         assertThrows(StoreFullException.class, () -> writer.write(ByteBuffer.wrap(bytes(3, 5000))));
         writer.close();
         assertThrows(StoreFullException.class, () -> store.put(OTHER, bytes(4, 9000)));
@@ -248,7 +248,7 @@ class BlobWriterTest extends BlobStore {
     void blobCommitFailsAfterARejectedWrite() {
         try (BlobWriter writer = store.openWriter(KEY)) {
             writer.write(ByteBuffer.wrap(bytes(1, 5000)));
-            directory.takeWhatIsFree();
+            directory.fillDisk();
             assertThrows(StoreFullException.class, () -> writer.write(ByteBuffer.wrap(bytes(2, 5000))));
             directory.capacity(1L << 40);
             assertThrows(IllegalStateException.class, writer::commit);

@@ -251,7 +251,7 @@ class UploadFailureTest extends BlobStore {
         gate.rule((act, name, position, length) -> {
             if (act == FileOp.FORCE_NAMES
                     && armed[0]
-                    && Thread.currentThread().getName().equals("beginner")) {
+                    && Thread.currentThread().getName().equals("uploader")) {
                 armed[0] = false;
                 closer.start();
                 while (closer.getState() != Thread.State.BLOCKED && closer.getState() != Thread.State.TERMINATED) {
@@ -260,7 +260,7 @@ class UploadFailureTest extends BlobStore {
                 throw new IOException("EIO");
             }
         });
-        Thread beginner = new Thread(
+        Thread uploader = new Thread(
                 () -> {
                     try {
                         begun.beginUpload(KEY).close();
@@ -268,14 +268,14 @@ class UploadFailureTest extends BlobStore {
                         return;
                     }
                 },
-                "beginner");
-        beginner.setDaemon(true);
+                "uploader");
+        uploader.setDaemon(true);
         closer.setDaemon(true);
-        beginner.start();
-        beginner.join(TimeUnit.SECONDS.toMillis(10));
+        uploader.start();
+        uploader.join(TimeUnit.SECONDS.toMillis(10));
         closer.join(TimeUnit.SECONDS.toMillis(10));
-        assertFalse(armed[0], "nothing has failed");
-        assertFalse(beginner.isAlive(), "a beginning waits for the close");
-        assertFalse(closer.isAlive(), "the close waits for a beginning");
+        assertFalse(armed[0], "the fault was not injected");
+        assertFalse(uploader.isAlive(), "beginUpload is blocked by close");
+        assertFalse(closer.isAlive(), "close is blocked by beginUpload");
     }
 }

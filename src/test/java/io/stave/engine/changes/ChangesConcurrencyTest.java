@@ -101,10 +101,10 @@ class ChangesConcurrencyTest {
                 Change change = changes.next(Duration.ofSeconds(1));
                 if (changes.version() > whole) {
                     whole = changes.version();
-                    assertEquals(copy.get("left"), copy.get("right"), "half of a batch");
+                    assertEquals(copy.get("left"), copy.get("right"), "partial batch");
                 }
                 if (change != null) {
-                    assertTrue(change.version() > last, "in the order of the versions");
+                    assertTrue(change.version() > last, "changes arrive in version order");
                     last = change.version();
                     byte[] value = change.value();
                     if (value == null) {

@@ -36,14 +36,14 @@ class ChangesCrashTest {
         private boolean deleted;
     }
 
-    private static void live(SimulatedDirectory disk, Acknowledged told) {
+    private static void runWorkload(SimulatedDirectory disk, Acknowledged acknowledged) {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             for (int i = 0; i < 8; i++) {
-                told.version = store.put(("key" + i).getBytes(), new byte[900]);
+                acknowledged.version = store.put(("key" + i).getBytes(), new byte[900]);
             }
-            behind(store, told.version);
+            changesAfter(store, acknowledged.version);
             store.delete("key1".getBytes());
-            told.deleted = true;
+            acknowledged.deleted = true;
             store.merge();
             store.put("key2".getBytes(), new byte[900]);
             store.merge();
@@ -53,7 +53,7 @@ class ChangesCrashTest {
         }
     }
 
-    private static List<String> behind(Stave store, long version) {
+    private static List<String> changesAfter(Stave store, long version) {
         List<String> keys = new ArrayList<>();
         try (Changes.Cursor changes = store.changes(new byte[0]).after(version)) {
             for (Change c = changes.next(Duration.ZERO); c != null; c = changes.next(Duration.ZERO)) {
@@ -69,19 +69,19 @@ class ChangesCrashTest {
         for (int operation = 1; ; operation++) {
             SimulatedDirectory disk = new SimulatedDirectory();
             disk.dieAt(operation);
-            Acknowledged told = new Acknowledged();
+            Acknowledged acknowledged = new Acknowledged();
             try {
-                live(disk, told);
+                runWorkload(disk, acknowledged);
             } catch (StaveException e) {
                 // The disk is dead.
             }
             if (!disk.isDead()) {
                 break;
             }
-            if (told.deleted) {
+            if (acknowledged.deleted) {
                 crashes++;
                 String where = "operation " + operation;
-                states().forEach(state -> judge(disk.afterCrash(state), told, where + ", " + state));
+                states().forEach(state -> checkOutcome(disk.afterCrash(state), acknowledged, where + ", " + state));
             }
         }
         assertTrue(crashes > 50, "the crashes came too early: " + crashes);
@@ -93,9 +93,9 @@ class ChangesCrashTest {
                 IntStream.range(0, 4).mapToObj(CrashState::random));
     }
 
-    private static void judge(SimulatedDirectory disk, Acknowledged told, String where) {
+    private static void checkOutcome(SimulatedDirectory disk, Acknowledged acknowledged, String where) {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
-            List<String> keys = behind(store, told.version);
+            List<String> keys = changesAfter(store, acknowledged.version);
             assertEquals("-key1", keys.isEmpty() ? "nothing" : keys.get(0), where);
         }
     }

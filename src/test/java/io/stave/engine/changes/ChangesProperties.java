@@ -57,21 +57,21 @@ class ChangesProperties {
 
     @Property(shrinking = ShrinkingMode.OFF)
     void changeFeedDeliversEveryChangeOrThrows(@ForAll long seed) {
-        Scenario life = new Scenario(seed, Options.defaults());
+        Scenario scenario = new Scenario(seed, Options.defaults());
         for (int i = 0; i < STEPS; i++) {
-            life.step();
+            scenario.step();
         }
-        life.end();
+        scenario.end();
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
     void readOnlyChangeFeedDeliversEveryChangeOrThrows(@ForAll long seed) {
-        Scenario life = new Scenario(seed, Options.defaults().keepChanges(Duration.ofDays(1)));
-        life.otherProcess = true;
+        Scenario scenario = new Scenario(seed, Options.defaults().keepChanges(Duration.ofDays(1)));
+        scenario.otherProcess = true;
         for (int i = 0; i < STEPS; i++) {
-            life.step();
+            scenario.step();
         }
-        life.end();
+        scenario.end();
     }
 
     /** A key's state as of a version; a delete has no value. */
@@ -117,13 +117,13 @@ class ChangesProperties {
             } else if (choice < 68) {
                 clock.advance(-random.nextLong(40 * HOUR));
             } else if (choice < 71) {
-                readers.forEach(Reader::closeBeside);
+                readers.forEach(Reader::closeReadOnlyStore);
                 store.close();
                 disk = disk.crash(CrashState.everything());
                 store = Engine.open(disk, options, true);
             } else if (choice < 74) {
                 if (random.nextBoolean()) {
-                    mergeUntilItDies();
+                    mergeUntilCrash();
                 }
                 crash();
             } else if (choice < 84) {
@@ -138,8 +138,8 @@ class ChangesProperties {
             StoreInternals.periodicSync(store).mark();
             clock.advance(millis);
             latest = Math.max(latest, clock.millis());
-            readers.forEach(reader -> reader.away += millis);
-            resuming.away += millis;
+            readers.forEach(reader -> reader.lagMillis += millis);
+            resuming.lagMillis += millis;
         }
 
         private String key() {
@@ -182,7 +182,7 @@ class ChangesProperties {
             }
         }
 
-        private void mergeUntilItDies() {
+        private void mergeUntilCrash() {
             disk.dieAt(disk.operations() + random.nextInt(30));
             try {
                 store.merge();
@@ -194,7 +194,7 @@ class ChangesProperties {
         /** A crash may lose a suffix of the unsynced writes. */
         private void crash() {
             resuming.crashed = true;
-            readers.forEach(Reader::closeBeside);
+            readers.forEach(Reader::closeReadOnlyStore);
             SimulatedDirectory after = disk.crash(CrashState.random(random.nextLong()));
             try {
                 store.close();
@@ -206,7 +206,7 @@ class ChangesProperties {
             Map<String, Integer> left = contents(store);
             int kept = history.size();
             while (!alive(state(history.subList(0, kept))).equals(left)) {
-                assertTrue(kept > 0, "the store has what it never had");
+                assertTrue(kept > 0, "the recovered state matches no earlier state");
                 kept--;
             }
             history = new ArrayList<>(history.subList(0, kept));
@@ -217,7 +217,7 @@ class ChangesProperties {
             readers.forEach(reader -> {
                 reader.read(100_000);
                 assertEquals(contents(store), alive(reader.copy));
-                reader.closeBeside();
+                reader.closeReadOnlyStore();
             });
             store.close();
         }
@@ -270,7 +270,7 @@ class ChangesProperties {
             private final Map<String, Written> copy = new TreeMap<>();
             private @Nullable String token;
             private long last;
-            private long away;
+            private long lagMillis;
 
             /** A token may depend on writes that were not synced. */
             private boolean crashed;
@@ -288,7 +288,7 @@ class ChangesProperties {
                             assertEquals(alive(state(until)), alive(copy), () -> "at version " + changes.version());
                         }
                         if (change == null) {
-                            away = 0;
+                            lagMillis = 0;
                             return;
                         }
                         assertTrue(change.version() > last, "no change is repeated");
@@ -296,7 +296,7 @@ class ChangesProperties {
                         copy.put(new String(change.key()), readers.get(0).written(change));
                     }
                 } catch (ChangesLostException e) {
-                    assertTrue(crashed || away >= 22 * HOUR, e::getMessage);
+                    assertTrue(crashed || lagMillis >= 22 * HOUR, e::getMessage);
                     copy.clear();
                     token = null;
                     last = 0;
@@ -320,36 +320,36 @@ class ChangesProperties {
             private long version;
 
             /** Time elapsed since this reader was last caught up. */
-            private long away;
+            private long lagMillis;
 
             private boolean fresh = true;
 
             /** A read-only store that follows the writer, as in another process. */
-            private @Nullable ReadOnlyStave beside;
+            private @Nullable ReadOnlyStave readOnlyStore;
 
             void read(int most) {
                 if (!otherProcess) {
                     read(store, most);
                     return;
                 }
-                ReadOnlyStave shown = beside;
+                ReadOnlyStave shown = readOnlyStore;
                 if (shown == null) {
                     shown = ReadOnlyEngine.open(new SimulatedProcess(disk), options, true);
-                    beside = shown;
+                    readOnlyStore = shown;
                 } else {
                     shown.refresh();
                 }
                 read(shown, most);
                 if (random.nextInt(4) == 0) {
-                    closeBeside();
+                    closeReadOnlyStore();
                 }
             }
 
-            private void closeBeside() {
-                ReadOnlyStave shown = beside;
+            private void closeReadOnlyStore() {
+                ReadOnlyStave shown = readOnlyStore;
                 if (shown != null) {
                     shown.close();
-                    beside = null;
+                    readOnlyStore = null;
                 }
             }
 
@@ -366,16 +366,18 @@ class ChangesProperties {
                             compare();
                         }
                         if (change == null) {
-                            away = 0;
+                            lagMillis = 0;
                             fresh = false;
                             return;
                         }
-                        assertTrue(change.version() > last, "in the order of the versions");
+                        assertTrue(change.version() > last, "changes arrive in version order");
                         last = change.version();
                         next.put(new String(change.key()), written(change));
                     }
                 } catch (ChangesLostException e) {
-                    assertTrue(fresh || away >= 22 * HOUR, () -> "away for " + away + ", but " + e.getMessage());
+                    assertTrue(
+                            fresh || lagMillis >= 22 * HOUR,
+                            () -> "lagging by " + lagMillis + ", but " + e.getMessage());
                     beginAgain();
                 }
             }
@@ -383,11 +385,11 @@ class ChangesProperties {
             private Changes.Cursor open(StaveReader from) {
                 return from instanceof ReadOnlyStave || random.nextBoolean()
                         ? from.changes(new byte[0]).after(version)
-                        : few(version);
+                        : cursorWithTinyWindow(version);
             }
 
             /** Returns a cursor with a tiny window, which needs many searches for few changes. */
-            private Changes.Cursor few(long after) {
+            private Changes.Cursor cursorWithTinyWindow(long after) {
                 try (Changes.Cursor unused = store.changes(new byte[0]).after(after)) {
                     StoreChanges.Store changes = StoreInternals.changes(store);
                     return new ChangeCursor(
@@ -419,7 +421,7 @@ class ChangesProperties {
                     entries.forEachRemaining(entry -> copy.put(new String(entry.key()), Scenario.written(entry)));
                     version = snapshot.version();
                 }
-                away = 0;
+                lagMillis = 0;
                 fresh = true;
             }
         }

@@ -84,7 +84,7 @@ class ChangesTest {
                 + (value == null ? "" : "=" + new String(value));
     }
 
-    private static List<String> behind(Stave store, long version) {
+    private static List<String> changesAfter(Stave store, long version) {
         try (Changes.Cursor changes = store.changes(ALL).after(version)) {
             return take(changes);
         }
@@ -98,9 +98,9 @@ class ChangesTest {
             store.put(bytes("c"), bytes("1"));
             store.put(bytes("a"), bytes("2"));
             store.delete(bytes("b"));
-            assertEquals(List.of("b=1", "c=1", "a=2", "-b"), behind(store, 0));
+            assertEquals(List.of("b=1", "c=1", "a=2", "-b"), changesAfter(store, 0));
             store.merge();
-            assertEquals(List.of("c=1", "a=2", "-b"), behind(store, 0));
+            assertEquals(List.of("c=1", "a=2", "-b"), changesAfter(store, 0));
         }
     }
 
@@ -124,7 +124,7 @@ class ChangesTest {
             store.delete(bytes("a"));
             store.put(bytes("c"), bytes("1"));
             store.merge();
-            assertThrows(ChangesLostException.class, () -> behind(store, first));
+            assertThrows(ChangesLostException.class, () -> changesAfter(store, first));
             try (Changes.Cursor changes = store.changes(ALL).putsOnly().after(first)) {
                 assertEquals(List.of("b=1", "c=1"), take(changes));
                 store.delete(bytes("c"));
@@ -218,19 +218,19 @@ class ChangesTest {
     void changeFeedRetainsDeletesForADayThenThrowsChangesLost() {
         try (Stave store = open(directory)) {
             long version = store.put(bytes("a"), bytes("1"));
-            assertEquals(List.of(), behind(store, version));
+            assertEquals(List.of(), changesAfter(store, version));
             store.delete(bytes("a"));
             store.merge();
             clock.advance(DAY.toMillis() / 10);
-            assertEquals(List.of("-a"), behind(store, version));
+            assertEquals(List.of("-a"), changesAfter(store, version));
             clock.advance(DAY.toMillis() * 8 / 10);
             store.merge();
-            assertEquals(List.of("-a"), behind(store, version));
+            assertEquals(List.of("-a"), changesAfter(store, version));
             clock.advance(DAY.toMillis() * 2 / 10);
             store.put(bytes("b"), bytes("1"));
             store.merge();
             assertEquals(0, store.stats().space().tombstoneBytes());
-            ChangesLostException lost = assertThrows(ChangesLostException.class, () -> behind(store, version));
+            ChangesLostException lost = assertThrows(ChangesLostException.class, () -> changesAfter(store, version));
             assertEquals(version, lost.version());
         }
     }
@@ -247,11 +247,14 @@ class ChangesTest {
                 assertEquals(List.of("b=1"), take(changes));
                 long version = changes.version();
                 store.delete(bytes("b"));
-                assertEquals(List.of("-b"), behind(store, version));
+                assertEquals(List.of("-b"), changesAfter(store, version));
                 clock.advance(DAY.toMillis() * 2);
                 store.put(bytes("c"), bytes("1"));
                 store.merge();
-                assertThrows(ChangesLostException.class, () -> changes.next(Duration.ZERO), "it has missed a delete");
+                assertThrows(
+                        ChangesLostException.class,
+                        () -> changes.next(Duration.ZERO),
+                        "the cursor has missed a delete");
             }
         }
     }
@@ -264,9 +267,9 @@ class ChangesTest {
             store.merge();
             assertEquals(0, store.stats().space().tombstoneBytes());
             assertEquals(List.of(), ManifestFile.read(directory).kept().marks());
-            assertThrows(ChangesLostException.class, () -> behind(store, version));
+            assertThrows(ChangesLostException.class, () -> changesAfter(store, version));
             try (Snapshot snapshot = store.snapshot()) {
-                assertEquals(List.of(), behind(store, snapshot.version()));
+                assertEquals(List.of(), changesAfter(store, snapshot.version()));
             }
             assertFalse(ManifestFile.read(directory).kept().marks().isEmpty());
             clock.advance(DAY.toMillis() * 2);
@@ -283,7 +286,7 @@ class ChangesTest {
         long version;
         try (Stave store = open(directory)) {
             version = store.put(bytes("a"), bytes("1"));
-            assertEquals(List.of(), behind(store, version));
+            assertEquals(List.of(), changesAfter(store, version));
             store.delete(bytes("a"));
         }
         clock.set(0);
@@ -292,7 +295,7 @@ class ChangesTest {
             clock.set(now);
             store.put(bytes("b"), bytes("1"));
             store.merge();
-            assertEquals(List.of("-a", "b=1"), behind(store, version));
+            assertEquals(List.of("-a", "b=1"), changesAfter(store, version));
         }
     }
 
@@ -300,7 +303,7 @@ class ChangesTest {
     void changeFeedReportsReclaimedExpiredValueAsDelete() {
         try (Stave store = open(directory)) {
             long version = store.put(bytes("a"), bytes("1"));
-            assertEquals(List.of(), behind(store, version));
+            assertEquals(List.of(), changesAfter(store, version));
             store.put(bytes("a"), bytes("2"), WriteOptions.defaults().timeToLive(Duration.ofMinutes(1)));
             try (Changes.Cursor changes = store.changes(ALL).after(version)) {
                 Change put = changes.next(Duration.ZERO);
@@ -309,7 +312,7 @@ class ChangesTest {
             }
             clock.advance(Duration.ofMinutes(2).toMillis());
             store.merge();
-            assertEquals(List.of("-a"), behind(store, version));
+            assertEquals(List.of("-a"), changesAfter(store, version));
         }
     }
 
@@ -318,11 +321,11 @@ class ChangesTest {
         long version;
         try (Stave store = open(directory)) {
             version = store.put(bytes("a"), bytes("1"));
-            assertEquals(List.of(), behind(store, version));
+            assertEquals(List.of(), changesAfter(store, version));
             store.delete(bytes("a"));
             store.merge();
             try (Stave after = open(directory.afterCrash(CrashState.syncedOnly()))) {
-                assertEquals(List.of("-a"), behind(after, version));
+                assertEquals(List.of("-a"), changesAfter(after, version));
             }
         }
     }
@@ -336,7 +339,7 @@ class ChangesTest {
         long version;
         try (Stave store = open(directory)) {
             version = store.put(bytes("a"), bytes("1"));
-            assertEquals(List.of(), behind(store, version));
+            assertEquals(List.of(), changesAfter(store, version));
             store.delete(bytes("a"));
         }
         SimulatedDirectory disk = directory.afterCrash(CrashState.everything());
@@ -345,7 +348,7 @@ class ChangesTest {
         assertNull(ManifestFile.read(disk).kept());
         assertEquals(List.of(), ManifestFile.read(disk).origins());
         try (Stave store = open(disk)) {
-            assertThrows(ChangesLostException.class, () -> behind(store, version));
+            assertThrows(ChangesLostException.class, () -> changesAfter(store, version));
         }
     }
 
@@ -422,14 +425,14 @@ class ChangesTest {
         try (Stave store = Stave.open(path, options)) {
             version = store.put(bytes("a"), new byte[1000]);
             store.put(bytes("b"), new byte[1000]);
-            assertEquals(2, behind(store, 0).size());
+            assertEquals(2, changesAfter(store, 0).size());
         }
         byte[] damaged = Files.readAllBytes(segment);
         damaged[500]++;
         Files.write(segment, damaged);
         assertFalse(Repair.run(path, plan -> {}).isEmpty());
         try (Stave store = Stave.open(path, options)) {
-            assertThrows(ChangesLostException.class, () -> behind(store, version));
+            assertThrows(ChangesLostException.class, () -> changesAfter(store, version));
         }
     }
 

@@ -44,7 +44,7 @@ class BackgroundErrorHandlerTest {
         assertSame(first, health.stop(first).getCause());
         StoreFailedException stopped = health.stop(second);
         assertSame(first, stopped.getCause());
-        assertSame(second, stopped.getSuppressed()[0], "but not forgotten");
+        assertSame(second, stopped.getSuppressed()[0], "the second failure is attached as suppressed");
     }
 
     @Test

@@ -18,7 +18,7 @@ class EventDispatcherTest {
 
     private static final DiskRoom ROOM = new DiskRoom(DiskRoom.Level.LOW, 2, 1);
 
-    private final AtomicInteger told = new AtomicInteger();
+    private final AtomicInteger delivered = new AtomicInteger();
 
     @Test
     void eventsAreDroppedIfListenerIsTooSlow() throws InterruptedException {
@@ -29,7 +29,7 @@ class EventDispatcherTest {
                 new StoreListener() {
                     @Override
                     public void diskRoomChanged(DiskRoom room) {
-                        told.incrementAndGet();
+                        delivered.incrementAndGet();
                         inside.countDown();
                         try {
                             release.await();
@@ -46,9 +46,9 @@ class EventDispatcherTest {
         }
         release.countDown();
         events.close();
-        assertEquals(1 + EventDispatcher.MAX_QUEUED_EVENTS, told.get());
+        assertEquals(1 + EventDispatcher.MAX_QUEUED_EVENTS, delivered.get());
         events.room(ROOM);
-        assertEquals(1 + EventDispatcher.MAX_QUEUED_EVENTS, told.get(), "nothing is told after the close");
+        assertEquals(1 + EventDispatcher.MAX_QUEUED_EVENTS, delivered.get(), "no event is delivered after close");
     }
 
     @Test
@@ -58,7 +58,7 @@ class EventDispatcherTest {
                 new StoreListener() {
                     @Override
                     public void corrupted(CorruptionException damage) {
-                        told.incrementAndGet();
+                        delivered.incrementAndGet();
                     }
                 },
                 true);
@@ -68,7 +68,7 @@ class EventDispatcherTest {
                 assertSame(damage, events.corruption(damage));
             }
         }
-        assertEquals(EventDispatcher.MAX_CORRUPT_LOCATIONS, told.get());
+        assertEquals(EventDispatcher.MAX_CORRUPT_LOCATIONS, delivered.get());
         events.close();
     }
 }

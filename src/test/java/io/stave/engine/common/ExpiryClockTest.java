@@ -25,7 +25,7 @@ class ExpiryClockTest {
     private final TestClock wall = new TestClock(1_000_000);
     private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5_000_000);
     private final ExpiryClock guarded = new ExpiryClock(wall, true, nanos::get);
-    private final ExpiryClock brought = new ExpiryClock(wall, false, nanos::get);
+    private final ExpiryClock userClock = new ExpiryClock(wall, false, nanos::get);
 
     private void pass(long millis) {
         wall.advance(millis);
@@ -64,9 +64,9 @@ class ExpiryClockTest {
     @Test
     void userSuppliedClockIsNotCheckedForJumps() {
         wall.set(Long.MAX_VALUE);
-        assertEquals(Long.MAX_VALUE, brought.forDropping());
+        assertEquals(Long.MAX_VALUE, userClock.forDropping());
         wall.set(5);
-        assertEquals(5, brought.forDropping());
+        assertEquals(5, userClock.forDropping());
     }
 
     @Test
@@ -83,20 +83,20 @@ class ExpiryClockTest {
 
     @Test
     void valueExpiresAtItsExpiryMillisecond() {
-        assertFalse(brought.expired(1_000_001));
-        assertTrue(brought.expired(1_000_000));
-        assertTrue(brought.expired(Long.MIN_VALUE));
-        assertFalse(brought.expired(Long.MAX_VALUE));
-        assertFalse(brought.expired(RecordFormat.NO_EXPIRY));
+        assertFalse(userClock.expired(1_000_001));
+        assertTrue(userClock.expired(1_000_000));
+        assertTrue(userClock.expired(Long.MIN_VALUE));
+        assertFalse(userClock.expired(Long.MAX_VALUE));
+        assertFalse(userClock.expired(RecordFormat.NO_EXPIRY));
     }
 
     @Test
     void timeToLiveCountsFromNowAndRoundsUp() {
-        assertEquals(RecordFormat.NO_EXPIRY, brought.expiry(DEFAULTS));
-        assertEquals(1_000_001, brought.expiry(DEFAULTS.timeToLive(Duration.ofNanos(1))));
-        assertEquals(1_000_001, brought.expiry(DEFAULTS.timeToLive(Duration.ofMillis(1))));
-        assertEquals(1_000_002, brought.expiry(DEFAULTS.timeToLive(Duration.ofNanos(1_000_001))));
-        assertEquals(1_060_000, brought.expiry(DEFAULTS.timeToLive(Duration.ofMinutes(1))));
+        assertEquals(RecordFormat.NO_EXPIRY, userClock.expiry(DEFAULTS));
+        assertEquals(1_000_001, userClock.expiry(DEFAULTS.timeToLive(Duration.ofNanos(1))));
+        assertEquals(1_000_001, userClock.expiry(DEFAULTS.timeToLive(Duration.ofMillis(1))));
+        assertEquals(1_000_002, userClock.expiry(DEFAULTS.timeToLive(Duration.ofNanos(1_000_001))));
+        assertEquals(1_060_000, userClock.expiry(DEFAULTS.timeToLive(Duration.ofMinutes(1))));
     }
 
     @Test
@@ -107,11 +107,11 @@ class ExpiryClockTest {
             Duration.ofMillis(Long.MAX_VALUE).plusNanos(1),
             Duration.ofMillis(Long.MAX_VALUE - 1_000_000 + 1)
         }) {
-            assertEquals(Long.MAX_VALUE, brought.expiry(DEFAULTS.timeToLive(duration)));
+            assertEquals(Long.MAX_VALUE, userClock.expiry(DEFAULTS.timeToLive(duration)));
         }
         assertEquals(
                 Long.MAX_VALUE - 1,
-                brought.expiry(DEFAULTS.timeToLive(Duration.ofMillis(Long.MAX_VALUE - 1_000_000 - 1))));
+                userClock.expiry(DEFAULTS.timeToLive(Duration.ofMillis(Long.MAX_VALUE - 1_000_000 - 1))));
     }
 
     @Test
@@ -128,7 +128,7 @@ class ExpiryClockTest {
     void unixEpochIsAValidExpiry() {
         assertEquals(-1, ExpiryClock.millis(Instant.EPOCH));
         wall.set(-1000);
-        assertEquals(-1, brought.expiry(DEFAULTS.timeToLive(Duration.ofSeconds(1))));
+        assertEquals(-1, userClock.expiry(DEFAULTS.timeToLive(Duration.ofSeconds(1))));
     }
 
     @Test
@@ -141,7 +141,7 @@ class ExpiryClockTest {
     @Test
     void laterOfExpiryAndTimeToLiveCallsOverridesTheOther() {
         WriteOptions instant = DEFAULTS.timeToLive(Duration.ofDays(1)).expiry(Instant.ofEpochMilli(9));
-        assertEquals(9, brought.expiry(instant));
-        assertEquals(1_000_003, brought.expiry(instant.timeToLive(Duration.ofMillis(3))));
+        assertEquals(9, userClock.expiry(instant));
+        assertEquals(1_000_003, userClock.expiry(instant.timeToLive(Duration.ofMillis(3))));
     }
 }

@@ -36,7 +36,7 @@ class RecoverableErrorsTest {
     private final Handler handler = new Handler() {
         @Override
         public void publish(LogRecord line) {
-            assertEquals(null, line.getThrown(), "a stack trace is more than a line");
+            assertEquals(null, line.getThrown(), "no stack trace is logged");
             lines.add(line.getLevel() + " " + line.getMessage());
         }
 
@@ -55,7 +55,7 @@ class RecoverableErrorsTest {
     }
 
     @AfterEach
-    void leave() {
+    void restoreLogger() {
         LOG.setUseParentHandlers(true);
         LOG.removeHandler(handler);
         LOG.setLevel(before);
@@ -70,7 +70,7 @@ class RecoverableErrorsTest {
         assertEquals(2, lines.size(), lines::toString);
         assertTrue(lines.get(1).startsWith("WARNING store: writes fail: java.io.IOException: Too many open files. "));
         assertEquals(2, errors.messages().size());
-        assertTrue(errors.messages().get(0).startsWith("writes fail"), "the most important first");
+        assertTrue(errors.messages().get(0).startsWith("writes fail"), "the most severe error comes first");
         errors.succeeded(Work.WRITES);
         errors.succeeded(Work.WRITES);
         assertEquals("INFO store: writes succeed again.", lines.get(2));

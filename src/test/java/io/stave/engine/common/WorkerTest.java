@@ -157,7 +157,7 @@ class WorkerTest {
             CompletableFuture<Boolean> next = new CompletableFuture<>();
             int before = duties.get();
             worker.execute(() -> next.complete(Thread.currentThread().isInterrupted()));
-            assertFalse(get(next), "one task's flag is not the next one's");
+            assertFalse(get(next), "the interrupt flag does not leak into the next task");
             Background.await(() -> duties.get() > before);
         }
         assertTrue(thread.isAlive());
@@ -178,8 +178,8 @@ class WorkerTest {
 
     @Test
     void failingTaskStopsTheStoreButNotTheWorker() throws Exception {
-        for (Throwable failure : List.of(new IllegalStateException("of a test"), new OutOfMemoryError("of a test"))) {
-            worker.execute(() -> sneak(failure));
+        for (Throwable failure : List.of(new IllegalStateException("injected"), new OutOfMemoryError("of a test"))) {
+            worker.execute(() -> sneakyThrow(failure));
             CompletableFuture<Boolean> next = new CompletableFuture<>();
             worker.execute(() -> next.complete(true));
             assertTrue(get(next));
@@ -188,7 +188,7 @@ class WorkerTest {
     }
 
     @SuppressWarnings("unchecked")
-    private static <E extends Throwable> void sneak(Throwable failure) throws E {
+    private static <E extends Throwable> void sneakyThrow(Throwable failure) throws E {
         throw (E) failure;
     }
 

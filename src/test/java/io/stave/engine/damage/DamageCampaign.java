@@ -57,7 +57,7 @@ final class DamageCampaign {
      * Checks all cases. One in {@code readEvery} is also opened read-only, and one in {@code goOnEvery} is used further
      * after the open.
      */
-    DamageCampaign run(int readEvery, int goOnEvery) {
+    DamageCampaign run(int readEvery, int keepUsingEvery) {
         ExecutorService executor = Executors.newFixedThreadPool(THREADS, body -> {
             Thread thread = new Thread(body, "damage");
             thread.setDaemon(true);
@@ -68,7 +68,7 @@ final class DamageCampaign {
         for (int i = 0; i < THREADS; i++) {
             Progress its = new Progress();
             progress.add(its);
-            workers.add(executor.submit(() -> work(its, readEvery, goOnEvery)));
+            workers.add(executor.submit(() -> work(its, readEvery, keepUsingEvery)));
         }
         try {
             for (Future<?> worker : workers) {
@@ -101,12 +101,12 @@ final class DamageCampaign {
         }
     }
 
-    private void work(Progress its, int readEvery, int goOnEvery) {
+    private void work(Progress its, int readEvery, int keepUsingEvery) {
         for (long number = next.getAndIncrement(); number < to; number = next.getAndIncrement()) {
             its.since = System.nanoTime();
             its.number = number;
             try {
-                judge(number, number % readEvery == 0, number % goOnEvery == 0);
+                checkOutcome(number, number % readEvery == 0, number % keepUsingEvery == 0);
             } catch (RuntimeException | Error e) {
                 next.set(to);
                 throw new AssertionError(describe(number) + "\n" + e, e);
@@ -115,13 +115,13 @@ final class DamageCampaign {
         its.number = -1;
     }
 
-    private void judge(long number, boolean reads, boolean goesOn) {
-        DamageChecker judge = new DamageChecker(cases.apply(number));
+    private void checkOutcome(long number, boolean reads, boolean keepUsing) {
+        DamageChecker checker = new DamageChecker(cases.apply(number));
         if (reads) {
-            this.reads.get(judge.read()).incrementAndGet();
-            judge.readFromHints();
+            this.reads.get(checker.read()).incrementAndGet();
+            checker.readFromHints();
         }
-        writes.get(judge.write(goesOn)).incrementAndGet();
+        writes.get(checker.write(keepUsing)).incrementAndGet();
     }
 
     private String describe(long number) {

@@ -56,7 +56,7 @@ final class DamageChecker {
         this.store = store;
         this.image = store.image();
         this.touched = store.touched();
-        this.oldest = store.rolledBack() ? 0 : image.log().vouchedFor(image, store.files());
+        this.oldest = store.rolledBack() ? 0 : image.log().provenSynced(image, store.files());
     }
 
     /** Opens the store read-only, with no writer running. That fsyncs what it exposes but must modify nothing. */
@@ -64,17 +64,17 @@ final class DamageChecker {
         SimulatedDirectory disk = store.disk();
         Verdict verdict;
         try (ReadOnlyStave open = ReadOnlyEngine.open(guarded(disk), StoreImageBuilder.OPTIONS, true)) {
-            ObservedState sight = ObservedState.of(open, image.keys());
-            verdict = verdict(state(sight), sight);
-            demand(sight.isInOrder(open), "a range shows something else than the gets");
+            ObservedState observed = ObservedState.of(open, image.keys());
+            verdict = verdict(state(observed), observed);
+            require(observed.isInOrder(open), "a range shows something else than the gets");
         } catch (StaveException e) {
             checkRefusal(e);
             verdict = Verdict.REFUSED;
         }
-        demand(
+        require(
                 disk.log().stream().allMatch(operation -> operation.kind() == Operation.Kind.FORCE),
                 "a reader wrote: " + disk.log());
-        demand(disk.leaks().isEmpty(), "not given back: " + disk.leaks());
+        require(disk.leaks().isEmpty(), "not given back: " + disk.leaks());
         return verdict;
     }
 
@@ -89,7 +89,7 @@ final class DamageChecker {
         } catch (StaveException e) {
             checkRefusal(e);
         }
-        demand(disk.leaks().isEmpty(), "not released: " + disk.leaks());
+        require(disk.leaks().isEmpty(), "not released: " + disk.leaks());
     }
 
     /**
@@ -97,38 +97,38 @@ final class DamageChecker {
      *
      * @param goesOn whether to keep using a store that opened, or to undo the damage of one that was rejected
      */
-    Verdict write(boolean goesOn) {
+    Verdict write(boolean keepUsing) {
         SimulatedDirectory disk = store.disk();
         long before = AllocationMeter.allocated();
-        ObservedState sight;
+        ObservedState observed;
         int state;
         try (Stave open = Engine.open(guarded(disk), StoreImageBuilder.OPTIONS, true)) {
-            demand(
+            require(
                     AllocationMeter.allocated() - before < MAX_HEAP_BYTES,
                     "it took " + (AllocationMeter.allocated() - before) + " bytes of heap");
-            sight = ObservedState.of(open, image.keys());
-            state = state(sight);
+            observed = ObservedState.of(open, image.keys());
+            state = state(observed);
             checkCut(state, open.recoveryReport());
-            if (goesOn) {
-                demand(
-                        sight.held().equals(ObservedState.walk(open, image.keys())),
+            if (keepUsing) {
+                require(
+                        observed.held().equals(ObservedState.walk(open, image.keys())),
                         "a walk shows something else than the gets");
-                demand(sight.isInOrder(open), "a range shows something else than the gets");
-                goOn(open, sight);
+                require(observed.isInOrder(open), "a range shows something else than the gets");
+                continueWriting(open, observed);
             }
         } catch (StaveException e) {
             checkRefusal(e);
             checkUnchanged(disk);
-            if (goesOn) {
-                checkMended(disk);
+            if (keepUsing) {
+                checkRestored(disk);
             }
             return Verdict.REFUSED;
         }
-        demand(disk.leaks().isEmpty(), "not given back: " + disk.leaks());
-        if (goesOn) {
-            checkReopened(disk, sight);
+        require(disk.leaks().isEmpty(), "not given back: " + disk.leaks());
+        if (keepUsing) {
+            checkReopened(disk, observed);
         }
-        return verdict(state, sight);
+        return verdict(state, observed);
     }
 
     /** Opens the store on the real file system, both read-only and for writing. */
@@ -136,21 +136,21 @@ final class DamageChecker {
         Map<String, byte[]> before = contents(path);
         Verdict verdict;
         try (ReadOnlyStave open = Stave.openReadOnly(path, StoreImageBuilder.OPTIONS)) {
-            ObservedState sight = ObservedState.of(open, image.keys());
-            verdict = verdict(state(sight), sight);
+            ObservedState observed = ObservedState.of(open, image.keys());
+            verdict = verdict(state(observed), observed);
         } catch (StaveException e) {
             checkRefusal(e);
             verdict = Verdict.REFUSED;
         }
-        demand(same(before, contents(path)), "a reader has changed " + path);
+        require(same(before, contents(path)), "a reader has changed " + path);
         try (Stave open = Stave.open(path, StoreImageBuilder.OPTIONS)) {
-            ObservedState sight = ObservedState.of(open, image.keys());
-            int state = state(sight);
+            ObservedState observed = ObservedState.of(open, image.keys());
+            int state = state(observed);
             checkCut(state, open.recoveryReport());
-            return verdict(state, sight);
+            return verdict(state, observed);
         } catch (StaveException e) {
             checkRefusal(e);
-            demand(same(before, contents(path)), "changed though it was refused: " + path);
+            require(same(before, contents(path)), "changed though it was refused: " + path);
             return Verdict.REFUSED;
         }
     }
@@ -173,8 +173,8 @@ final class DamageChecker {
                 && one.entrySet().stream().allMatch(e -> Arrays.equals(e.getValue(), other.get(e.getKey())));
     }
 
-    private Verdict verdict(int state, ObservedState sight) {
-        if (!sight.damaged().isEmpty()) {
+    private Verdict verdict(int state, ObservedState observed) {
+        if (!observed.damaged().isEmpty()) {
             return Verdict.KEYS_DAMAGED;
         }
         return state < image.states().size() - 1 ? Verdict.CUT : Verdict.AS_BEFORE;
@@ -196,13 +196,13 @@ final class DamageChecker {
     }
 
     /** Returns the newest state that matches the observation, and fails if there is none. */
-    private int state(ObservedState sight) {
-        demand(!touched.contains("MANIFEST") || store.rolledBack(), "a MANIFEST is believed that is not the store's");
-        sight.damaged().forEach((key, e) -> {
+    private int state(ObservedState observed) {
+        require(!touched.contains("MANIFEST") || store.rolledBack(), "a MANIFEST is believed that is not the store's");
+        observed.damaged().forEach((key, e) -> {
             if (e instanceof CorruptionException corruption) {
                 checkNames(corruption);
                 // A value restored by an older MANIFEST may be in a file that has since been deleted.
-                demand(
+                require(
                         touched.contains(corruption.file())
                                 || (store.rolledBack() && corruption.actual().equals("no file")),
                         "key " + key + " is said to be damaged in a file that is sound: " + e);
@@ -211,18 +211,18 @@ final class DamageChecker {
             }
         });
         for (int state = image.states().size() - 1; state >= oldest; state--) {
-            if (sight.isOf(image.states().get(state))) {
+            if (observed.isOf(image.states().get(state))) {
                 return state;
             }
         }
-        throw new AssertionError(
-                "what it shows is no state from " + oldest + " on: " + sight + "\nthe last one is " + image.contents());
+        throw new AssertionError("the contents match no state from " + oldest + " onward: " + observed
+                + "\nthe final state is " + image.contents());
     }
 
     private void checkCut(int state, RecoveryReport report) {
         boolean cut = state < image.states().size() - 1;
         boolean told = !report.cuts().isEmpty();
-        demand(
+        require(
                 !cut || told || store.rolledBack() || image.log().endsBefore(state + 1, store.files()),
                 "writes after state " + state + " are gone, and the report does not say so: " + report);
     }
@@ -233,19 +233,19 @@ final class DamageChecker {
         } else {
             checkNewerOrUnreadable(e);
         }
-        demand(touched.stream().anyMatch(this::matters), "refused though nothing that matters was touched: " + e);
+        require(touched.stream().anyMatch(this::isEssential), "refused though nothing that matters was touched: " + e);
         if (touched.size() == 1 && !touched.contains("MANIFEST")) {
             String only = touched.iterator().next();
-            demand(String.valueOf(e.getMessage()).contains(only), "it names another file: " + e);
+            require(String.valueOf(e.getMessage()).contains(only), "it names another file: " + e);
         }
     }
 
     private void checkNewerOrUnreadable(StaveException e) {
         if (e instanceof FormatVersionException newer) {
-            demand(touched.contains(newer.file()) && newer.found() == 3, "refused for another reason: " + e);
+            require(touched.contains(newer.file()) && newer.found() == 3, "refused for another reason: " + e);
             return;
         }
-        demand(e instanceof StoreIOException, "refused with " + e);
+        require(e instanceof StoreIOException, "refused with " + e);
         String message = String.valueOf(e.getMessage());
         // A reader assumes that a missing blob was just deleted by a writer.
         boolean gone = message.contains(".blob is gone")
@@ -253,7 +253,7 @@ final class DamageChecker {
                         || touched.stream()
                                 .anyMatch(file ->
                                         message.contains(file) && !store.files().containsKey(file)));
-        demand(
+        require(
                 gone || store.unreadable().stream().anyMatch(message::contains),
                 "an I/O error where there is none: " + e);
     }
@@ -262,7 +262,7 @@ final class DamageChecker {
      * Whether the file is essential to the store, or is a foreign segment, blob or upload, which shows that files are
      * misplaced.
      */
-    private boolean matters(String file) {
+    private boolean isEssential(String file) {
         return file.equals("MANIFEST")
                 || image.listed().contains(file)
                 || (file.matches(".*\\.(seg|blob|upload)") && store.files().containsKey(file));
@@ -270,7 +270,7 @@ final class DamageChecker {
 
     private void checkNames(CorruptionException e) {
         String message = String.valueOf(e.getMessage());
-        demand(
+        require(
                 !e.file().isEmpty()
                         && e.offset() >= 0
                         && !e.expected().isEmpty()
@@ -284,13 +284,13 @@ final class DamageChecker {
 
     private void checkUnchanged(SimulatedDirectory disk) {
         for (Operation operation : disk.log()) {
-            demand(LOCK_FILES.contains(operation.name()), "done to a store that was refused: " + operation);
+            require(LOCK_FILES.contains(operation.name()), "done to a store that was refused: " + operation);
         }
-        demand(disk.leaks().isEmpty(), "not given back: " + disk.leaks());
+        require(disk.leaks().isEmpty(), "not given back: " + disk.leaks());
     }
 
     /** Checks that all data is back once the original bytes are restored. */
-    private void checkMended(SimulatedDirectory refused) {
+    private void checkRestored(SimulatedDirectory refused) {
         SimulatedDirectory disk = refused.afterCrash(CrashState.everything());
         for (String file : store.files().keySet()) {
             if (touched.contains(file) && !image.files().containsKey(file)) {
@@ -303,8 +303,8 @@ final class DamageChecker {
             }
         });
         try (Stave open = Engine.open(disk, StoreImageBuilder.OPTIONS, true)) {
-            ObservedState sight = ObservedState.of(open, image.keys());
-            demand(sight.held().equals(image.contents()), "it was mended and shows " + sight);
+            ObservedState observed = ObservedState.of(open, image.keys());
+            require(observed.held().equals(image.contents()), "it was mended and shows " + observed);
         }
     }
 
@@ -320,16 +320,16 @@ final class DamageChecker {
      * Checks that a merge loses nothing and leaves damaged records in place, and that writes succeed and replace
      * damaged values.
      */
-    private void goOn(Stave open, ObservedState sight) {
+    private void continueWriting(Stave open, ObservedState observed) {
         open.merge();
-        demandSame(sight, ObservedState.of(open, image.keys()), "after a merge");
+        requireSame(observed, ObservedState.of(open, image.keys()), "after a merge");
         long newest = image.contents().values().stream()
                 .mapToLong(ModelValue::version)
                 .max()
                 .orElse(0);
-        for (int key : sight.damaged().keySet()) {
+        for (int key : observed.damaged().keySet()) {
             long version = open.put(StoreImageBuilder.key(key), new byte[] {1, 2, 3});
-            demand(version > newest || store.rolledBack(), "version " + version + " was given before");
+            require(version > newest || store.rolledBack(), "version " + version + " was given before");
         }
     }
 
@@ -337,28 +337,28 @@ final class DamageChecker {
         Map<Integer, ModelValue> expected = new TreeMap<>(before.held());
         try (Stave open = Engine.open(disk.afterCrash(CrashState.everything()), StoreImageBuilder.OPTIONS, true)) {
             ObservedState after = ObservedState.of(open, image.keys());
-            demand(after.damaged().isEmpty(), "still damaged after it was put anew: " + after);
+            require(after.damaged().isEmpty(), "still damaged after it was put anew: " + after);
             Set<Integer> anew = new HashSet<>(before.damaged().keySet());
             after.held().forEach((key, held) -> {
                 if (!anew.contains(key)) {
-                    demand(held.equals(expected.remove(key)), "key " + key + " has changed into " + held);
+                    require(held.equals(expected.remove(key)), "key " + key + " has changed into " + held);
                 } else {
-                    demand(held.value().length == 3, "key " + key + " has changed into " + held);
+                    require(held.value().length == 3, "key " + key + " has changed into " + held);
                 }
             });
-            demand(expected.isEmpty(), "lost after a merge and a reopen: " + expected);
+            require(expected.isEmpty(), "lost after a merge and a reopen: " + expected);
         }
-        demand(disk.leaks().isEmpty(), "not given back: " + disk.leaks());
+        require(disk.leaks().isEmpty(), "not given back: " + disk.leaks());
     }
 
-    private static void demandSame(ObservedState before, ObservedState after, String when) {
-        demand(
+    private static void requireSame(ObservedState before, ObservedState after, String when) {
+        require(
                 before.held().equals(after.held())
                         && before.damaged().keySet().equals(after.damaged().keySet()),
                 when + " it shows " + after + " and before " + before);
     }
 
-    private static void demand(boolean holds, String what) {
+    private static void require(boolean holds, String what) {
         if (!holds) {
             throw new AssertionError(what);
         }

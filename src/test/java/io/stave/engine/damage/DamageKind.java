@@ -101,7 +101,7 @@ enum DamageKind {
             store.put("copy " + file + " to " + other, other, bytes(store, file));
         }
     },
-    A_PIECE_ELSEWHERE {
+    MISPLACED_RANGE {
         @Override
         void to(DamagedStore store, SplittableRandom random) {
             String from = any(store, random);
@@ -196,7 +196,7 @@ enum DamageKind {
     }
 
     private static int length(DamagedStore store, String file) {
-        return Math.min(bytes(store, file).length, store.image().meaningful(file));
+        return Math.min(bytes(store, file).length, store.image().lengthWithoutZeroFill(file));
     }
 
     private static int place(DamagedStore store, String file, SplittableRandom random) {
@@ -232,7 +232,7 @@ enum DamageKind {
     }
 
     /** Applies one to three kinds of damage, chosen by the seed. */
-    static DamagedStore drawn(StoreImage image, long seed) {
+    static DamagedStore randomDamage(StoreImage image, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         DamagedStore store = new DamagedStore(image);
         List<DamageKind> kinds = new ArrayList<>(List.of(values()));

@@ -54,7 +54,7 @@ class DamageTest {
     private static final int LONG_SHARE = 49;
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -65,10 +65,10 @@ class DamageTest {
         StoreImage image = small.get();
         List<DamagedStore> all = new ArrayList<>();
         for (String file : image.files().keySet()) {
-            for (long bit = 0; bit < image.meaningful(file) * 8L; bit += BIT_STEP) {
+            for (long bit = 0; bit < image.lengthWithoutZeroFill(file) * 8L; bit += BIT_STEP) {
                 all.add(new DamagedStore(image).flip(file, bit));
             }
-            for (int length = 0; length < image.meaningful(file); length += LENGTH_STEP) {
+            for (int length = 0; length < image.lengthWithoutZeroFill(file); length += LENGTH_STEP) {
                 all.add(new DamagedStore(image).length(file, length));
             }
         }
@@ -85,11 +85,11 @@ class DamageTest {
         long count = ONLY < 0 ? CASES : 1;
         String what = "-Dstave.damage.seed=" + SEED;
         if (ONLY >= 0) {
-            System.out.println("Damage, " + what + ", case " + ONLY + ": " + drawn(ONLY));
+            System.out.println("Damage, " + what + ", case " + ONLY + ": " + randomDamage(ONLY));
         }
         for (long from = first; from < first + count; from += ROUND) {
             DamageCampaign campaign =
-                    new DamageCampaign(what, from, Math.min(first + count, from + ROUND), DamageTest::drawn);
+                    new DamageCampaign(what, from, Math.min(first + count, from + ROUND), DamageTest::randomDamage);
             run(campaign, ONLY < 0 ? 8 : 1, ONLY < 0 ? 16 : 1);
         }
     }
@@ -121,16 +121,16 @@ class DamageTest {
                 .mapToInt(file -> file.getValue().length);
     }
 
-    private static DamagedStore drawn(long number) {
+    private static DamagedStore randomDamage(long number) {
         boolean longSegments = number % LONG_SHARE == 0;
         StoreImages images = longSegments ? StoreImages.LONG_SEGMENTS : LARGE.get((int) (number % LARGE.size()));
         StoreImage image = images.get();
-        return DamageKind.drawn(image, SEED * 1_000_003 * 1_000_003 + number);
+        return DamageKind.randomDamage(image, SEED * 1_000_003 * 1_000_003 + number);
     }
 
-    private static DamageCampaign run(DamageCampaign campaign, int readEvery, int goOnEvery) {
+    private static DamageCampaign run(DamageCampaign campaign, int readEvery, int keepUsingEvery) {
         long started = System.nanoTime();
-        campaign.run(readEvery, goOnEvery);
+        campaign.run(readEvery, keepUsingEvery);
         System.out.println(
                 String.format(Locale.ROOT, "Damage, %.1f s, %s", (System.nanoTime() - started) / 1e9, campaign));
         return campaign;

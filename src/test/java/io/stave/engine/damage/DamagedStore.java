@@ -73,17 +73,17 @@ final class DamagedStore {
 
     DamagedStore change(String what, String file, UnaryOperator<byte[]> change) {
         files.computeIfPresent(file, (name, bytes) -> change.apply(bytes.clone()));
-        return did(what);
+        return logDamage(what);
     }
 
     DamagedStore put(String what, String file, byte[] bytes) {
         files.put(file, bytes);
-        return did(what);
+        return logDamage(what);
     }
 
     DamagedStore delete(String file) {
         files.remove(file);
-        return did("delete " + file);
+        return logDamage("delete " + file);
     }
 
     DamagedStore swap(String one, String other) {
@@ -93,7 +93,7 @@ final class DamagedStore {
             files.put(one, second);
             files.put(other, first);
         }
-        return did("swap " + one + " and " + other);
+        return logDamage("swap " + one + " and " + other);
     }
 
     DamagedStore rollBack(String what, byte[] manifest) {
@@ -103,10 +103,10 @@ final class DamagedStore {
 
     DamagedStore unreadable(String file) {
         unreadable.add(file);
-        return did("let nobody read " + file);
+        return logDamage("let nobody read " + file);
     }
 
-    private DamagedStore did(String what) {
+    private DamagedStore logDamage(String what) {
         done.add(what);
         return this;
     }

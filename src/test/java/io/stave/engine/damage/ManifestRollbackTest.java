@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class ManifestRollbackTest {
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -33,7 +33,7 @@ class ManifestRollbackTest {
     private static CorruptionException refusal(DamagedStore store) {
         assertEquals(Verdict.REFUSED, new DamageChecker(store).write(true));
         try (Stave open = Engine.open(store.disk(), StoreImageBuilder.OPTIONS, true)) {
-            throw new AssertionError("it was opened: " + open.recoveryReport());
+            throw new AssertionError("the open succeeded: " + open.recoveryReport());
         } catch (StaveException e) {
             return assertInstanceOf(CorruptionException.class, e);
         }

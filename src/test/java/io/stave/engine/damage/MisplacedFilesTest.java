@@ -30,7 +30,7 @@ class MisplacedFilesTest {
     private final StoreImage other = StoreImages.FOREIGN.get();
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 

@@ -58,13 +58,13 @@ record ObservedState(Map<Integer, ModelValue> held, Map<Integer, StaveException>
                         Entry entry = entries.next();
                         Integer number = numbers.get(ByteBuffer.wrap(entry.key()));
                         if (number == null) {
-                            throw new AssertionError("there never was a key " + Arrays.toString(entry.key()));
+                            throw new AssertionError("unexpected key " + Arrays.toString(entry.key()));
                         }
                         held.put(number, held(entry));
                     }
                 } catch (CorruptionException | FormatVersionException | StoreIOException e) {
                     if (entries.skipDamage() <= 0) {
-                        throw new AssertionError("the walk does not get past " + e, e);
+                        throw new AssertionError("the scan cannot skip " + e, e);
                     }
                 }
             }

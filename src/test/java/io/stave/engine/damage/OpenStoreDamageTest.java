@@ -36,7 +36,7 @@ class OpenStoreDamageTest {
     private final SimulatedDirectory disk = image.copy();
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -46,7 +46,7 @@ class OpenStoreDamageTest {
         disk.damage(file, bytes);
     }
 
-    private ObservedState sight(StaveReader store) {
+    private ObservedState observed(StaveReader store) {
         return ObservedState.of(store, image.keys());
     }
 
@@ -56,10 +56,10 @@ class OpenStoreDamageTest {
         for (String file : image.files(".seg")) {
             for (int bit = 0; bit < disk.content(file).length * 8; bit++) {
                 flip(file, bit);
-                ObservedState sight = sight(store);
-                assertTrue(sight.isOf(image.contents()) && sight.damaged().size() <= 1, sight::toString);
+                ObservedState observed = observed(store);
+                assertTrue(observed.isOf(image.contents()) && observed.damaged().size() <= 1, observed::toString);
                 for (Map.Entry<Integer, StaveException> damaged :
-                        sight.damaged().entrySet()) {
+                        observed.damaged().entrySet()) {
                     CorruptionException e = assertInstanceOf(CorruptionException.class, damaged.getValue());
                     assertEquals(file, e.file());
                     assertTrue(e.offset() <= bit / 8, e::toString);
@@ -71,7 +71,7 @@ class OpenStoreDamageTest {
                 flip(file, bit);
             }
         }
-        assertEquals(image.contents(), sight(store).held());
+        assertEquals(image.contents(), observed(store).held());
         return found;
     }
 
@@ -131,9 +131,9 @@ class OpenStoreDamageTest {
             assertEquals(without(all, 22), ObservedState.walk(store, keys));
             MergeReport report = store.merge();
             assertEquals(List.of(3L), report.damagedSegments(), report::toString);
-            ObservedState sight = ObservedState.of(store, keys);
-            assertEquals(Set.of(22), sight.damaged().keySet());
-            assertEquals(without(all, 22), sight.held());
+            ObservedState observed = ObservedState.of(store, keys);
+            assertEquals(Set.of(22), observed.damaged().keySet());
+            assertEquals(without(all, 22), observed.held());
             assertEquals(without(all, 22), ObservedState.walk(store, keys));
             assertArrayEquals(damaged, left.content(file));
             left.damage(file, sound);
@@ -152,14 +152,14 @@ class OpenStoreDamageTest {
         Set<Integer> keys = Set.of(20, 21, 22);
         try (Stave store = threeAndDead()) {
             flip(file, bit + 8 * 2000);
-            ObservedState sight = ObservedState.of(store, keys);
-            assertEquals(1, sight.damaged().size(), sight::toString);
+            ObservedState observed = ObservedState.of(store, keys);
+            assertEquals(1, observed.damaged().size(), observed::toString);
         }
         SimulatedDirectory left = disk.afterCrash(CrashState.everything());
         try (Stave store = Engine.open(left.afterCrash(CrashState.everything()), StoreImageBuilder.OPTIONS, true)) {
-            ObservedState sight = ObservedState.of(store, keys);
-            assertEquals(1, sight.damaged().size(), sight::toString);
-            assertEquals(2, sight.held().size(), sight::toString);
+            ObservedState observed = ObservedState.of(store, keys);
+            assertEquals(1, observed.damaged().size(), observed::toString);
+            assertEquals(2, observed.held().size(), observed::toString);
             assertEquals(List.of(3L), store.merge().damagedSegments());
         }
         byte[] bytes = left.content(file);

@@ -43,7 +43,7 @@ class RealDamageTest {
     private final StoreImage image = StoreImages.SMALL_CLOSED.get();
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -64,7 +64,7 @@ class RealDamageTest {
     void randomCorruptionNeverYieldsWrongData() throws IOException {
         EnumSet<Verdict> seen = EnumSet.noneOf(Verdict.class);
         for (long number = 0; number < CASES; number++) {
-            DamagedStore damaged = DamageKind.drawn(StoreImages.values()[(int) (number % 6)].get(), number);
+            DamagedStore damaged = DamageKind.randomDamage(StoreImages.values()[(int) (number % 6)].get(), number);
             if (damaged.unreadable().isEmpty()) { // root can read any file
                 Path path = temporary.resolve("case " + number);
                 damaged.saveTo(path);
@@ -191,9 +191,9 @@ class RealDamageTest {
             byte[] sound = image.file(FIRST);
             for (int at = 0; at < sound.length; at++) {
                 file.write(ByteBuffer.wrap(new byte[] {(byte) ~sound[at]}), at);
-                ObservedState sight = ObservedState.of(store, image.keys());
-                assertTrue(sight.isOf(image.contents()) && sight.damaged().size() <= 1, sight::toString);
-                found += sight.damaged().size();
+                ObservedState observed = ObservedState.of(store, image.keys());
+                assertTrue(observed.isOf(image.contents()) && observed.damaged().size() <= 1, observed::toString);
+                found += observed.damaged().size();
                 file.write(ByteBuffer.wrap(sound, at, 1), at);
             }
             assertEquals(image.contents(), ObservedState.of(store, image.keys()).held());
@@ -219,7 +219,7 @@ class RealDamageTest {
                 .redirectOutput(log.toFile())
                 .start();
         try {
-            assertTrue(child.waitFor(600, TimeUnit.SECONDS), () -> "it hangs");
+            assertTrue(child.waitFor(600, TimeUnit.SECONDS), () -> "the child process hangs");
         } finally {
             child.destroyForcibly().waitFor();
         }

@@ -85,7 +85,7 @@ record StoreImage(
     }
 
     /** Returns the length of a file without the writer's zero fill. */
-    int meaningful(String file) {
+    int lengthWithoutZeroFill(String file) {
         byte[] bytes = file(file);
         int end = bytes.length;
         while (end > 0 && bytes[end - 1] == 0) {

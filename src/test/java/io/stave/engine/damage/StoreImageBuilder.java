@@ -99,7 +99,7 @@ final class StoreImageBuilder {
     private Stave store() {
         Stave open = store;
         if (open == null) {
-            throw new IllegalStateException("open it first");
+            throw new IllegalStateException("the store is not open");
         }
         return open;
     }
@@ -115,7 +115,7 @@ final class StoreImageBuilder {
         return wrote(key, new ModelValue(store().put(key(key), value), value));
     }
 
-    StoreImageBuilder putUnforced(int key, int length) {
+    StoreImageBuilder putUnsynced(int key, int length) {
         byte[] value = value(length);
         return wrote(key, new ModelValue(store().put(key(key), value, UNSYNCED), value));
     }
@@ -232,7 +232,7 @@ final class StoreImageBuilder {
     /** Returns the finished image. */
     StoreImage end(String name) {
         if (store != null) {
-            throw new IllegalStateException("close it, or let it crash");
+            throw new IllegalStateException("close or crash the store first");
         }
         Map<String, byte[]> files = files(disk);
         OPTIONAL_FILES.forEach((file, text) -> files.put(file, text.getBytes()));

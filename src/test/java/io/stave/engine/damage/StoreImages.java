@@ -33,8 +33,8 @@ enum StoreImages implements Supplier<StoreImage> {
             .put(0, 10)
             .delete(1)
             .batch(8, 2, 3, 0)
-            .putUnforced(4, 8)
-            .putUnforced(5, 8)
+            .putUnsynced(4, 8)
+            .putUnsynced(5, 8)
             .crash()),
 
     /** Two unsealed segments, one full, and sync markers in both. */
@@ -44,7 +44,7 @@ enum StoreImages implements Supplier<StoreImage> {
             .put(1, 4000)
             .delete(0)
             .put(2, 8)
-            .putUnforced(3, 8)
+            .putUnsynced(3, 8)
             .crash()),
 
     /** Blobs of one and of several chunks, and a resumable upload. */
@@ -61,11 +61,11 @@ enum StoreImages implements Supplier<StoreImage> {
 
     /** A compressed segment with a dictionary, and an uncompressed one that supersedes some of its records. */
     SMALL_COMPRESSED(() -> {
-        StoreImageBuilder story = new StoreImageBuilder(StoreImageBuilder.COMPRESSED).open();
+        StoreImageBuilder builder = new StoreImageBuilder(StoreImageBuilder.COMPRESSED).open();
         for (int i = 0; i < 36; i++) {
-            story.put(i, 300);
+            builder.put(i, 300);
         }
-        return story.put(40, 9)
+        return builder.put(40, 9)
                 .putExpiring(41, 200)
                 .merge()
                 .remember()
@@ -76,37 +76,37 @@ enum StoreImages implements Supplier<StoreImage> {
 
     /** Many blobs, some of them released by a merge, deletes and puts. */
     LARGE_BLOBS(() -> {
-        StoreImageBuilder story = new StoreImageBuilder(StoreImageBuilder.LARGE_VALUES).open();
+        StoreImageBuilder builder = new StoreImageBuilder(StoreImageBuilder.LARGE_VALUES).open();
         for (int i = 0; i < 60; i++) {
-            story.put(i % 40, 8 + 37 * (i % 30));
+            builder.put(i % 40, 8 + 37 * (i % 30));
         }
-        story.remember().close().remember().open();
+        builder.remember().close().remember().open();
         for (int i = 0; i < 40; i++) {
-            story.put(20 + i % 40, 8 + 31 * (i % 30));
+            builder.put(20 + i % 40, 8 + 31 * (i % 30));
             if (i % 5 == 0) {
-                story.delete(20 + i % 40);
+                builder.delete(20 + i % 40);
             }
         }
-        story.remember().merge().remember().upload(70, 500).upload(71, 9);
+        builder.remember().merge().remember().upload(70, 500).upload(71, 9);
         for (int i = 0; i < 10; i++) {
-            story.putExpiring(80 + i, 50 * i);
+            builder.putExpiring(80 + i, 50 * i);
         }
-        return story.close();
+        return builder.close();
     }),
 
     LARGE_CLOSED(() -> {
-        StoreImageBuilder story = new StoreImageBuilder().open();
+        StoreImageBuilder builder = new StoreImageBuilder().open();
         for (int i = 0; i < 60; i++) {
-            story.put(i % 40, 8 + 7 * (i % 30));
+            builder.put(i % 40, 8 + 7 * (i % 30));
         }
-        story.remember().close().open();
+        builder.remember().close().open();
         for (int i = 0; i < 60; i++) {
-            story.put(20 + i % 40, 8 + 11 * (i % 30));
+            builder.put(20 + i % 40, 8 + 11 * (i % 30));
             if (i % 5 == 0) {
-                story.delete(20 + i % 40);
+                builder.delete(20 + i % 40);
             }
         }
-        story.batch(500, 1, 2, 3, 4)
+        builder.batch(500, 1, 2, 3, 4)
                 .remember()
                 .putExpiring(70, 300)
                 .put(71, 9000)
@@ -114,53 +114,53 @@ enum StoreImages implements Supplier<StoreImage> {
                 .remember()
                 .open();
         for (int i = 0; i < 10; i++) {
-            story.put(80 + i, 50);
+            builder.put(80 + i, 50);
         }
-        return story.close();
+        return builder.close();
     }),
 
     /** A merge left tombstones; the store then took more writes and crashed. */
     LARGE_MERGED(() -> {
-        StoreImageBuilder story = new StoreImageBuilder().open();
+        StoreImageBuilder builder = new StoreImageBuilder().open();
         for (int i = 0; i < 50; i++) {
-            story.put(i % 25, 8 + 7 * (i % 30));
+            builder.put(i % 25, 8 + 7 * (i % 30));
         }
-        story.remember().close().open();
+        builder.remember().close().open();
         for (int i = 0; i < 50; i++) {
-            story.put(15 + i % 25, 8 + 11 * (i % 30));
+            builder.put(15 + i % 25, 8 + 11 * (i % 30));
             if (i % 3 == 0) {
-                story.delete(15 + i % 25);
+                builder.delete(15 + i % 25);
             }
         }
-        story.remember().putUnforced(50, 8).merge().remember();
+        builder.remember().putUnsynced(50, 8).merge().remember();
         for (int i = 0; i < 30; i++) {
-            story.put(30 + i % 20, 8 + 9 * (i % 30));
+            builder.put(30 + i % 20, 8 + 9 * (i % 30));
         }
-        return story.batch(100, 1, 2, 60, 3)
+        return builder.batch(100, 1, 2, 60, 3)
                 .put(4, 8)
                 .remember()
-                .putUnforced(5, 60)
-                .putUnforced(6, 60)
+                .putUnsynced(5, 60)
+                .putUnsynced(6, 60)
                 .crash();
     }),
 
     /** Sealed segments, and three unsealed ones. */
     LARGE_CRASHED(() -> {
-        StoreImageBuilder story = new StoreImageBuilder().open();
+        StoreImageBuilder builder = new StoreImageBuilder().open();
         for (int i = 0; i < 60; i++) {
-            story.put(i % 40, 8 + 7 * (i % 30));
+            builder.put(i % 40, 8 + 7 * (i % 30));
         }
-        story.remember().close().remember().openWithoutSealing();
+        builder.remember().close().remember().openWithoutSealing();
         for (int i = 0; i < 45; i++) {
-            story.put(20 + i % 40, 8 + 11 * (i % 30));
+            builder.put(20 + i % 40, 8 + 11 * (i % 30));
             if (i % 5 == 0) {
-                story.delete(20 + i % 40);
+                builder.delete(20 + i % 40);
             }
             if (i % 11 == 0) {
-                story.batch(70, i, i + 1, i + 2, i + 3).remember();
+                builder.batch(70, i, i + 1, i + 2, i + 3).remember();
             }
         }
-        return story.putUnforced(70, 300).putUnforced(71, 30).crash();
+        return builder.putUnsynced(70, 300).putUnsynced(71, 30).crash();
     }),
 
     /**
@@ -168,26 +168,29 @@ enum StoreImages implements Supplier<StoreImage> {
      * of hundreds of records, and values over 64 KiB and over 256 KiB.
      */
     LONG_SEGMENTS(() -> {
-        StoreImageBuilder story = new StoreImageBuilder(StoreImageBuilder.LARGE_SEGMENTS).open();
+        StoreImageBuilder builder = new StoreImageBuilder(StoreImageBuilder.LARGE_SEGMENTS).open();
         for (int i = 0; i < 9; i++) {
-            story.batch(20, range(500 * i, 500 * i + 501));
+            builder.batch(20, range(500 * i, 500 * i + 501));
         }
-        story.put(4600, 70_000).put(4601, 270_000).close().remember().open();
-        story.batch(90, range(300, 1101)).batch(1000, range(2000, 2301));
+        builder.put(4600, 70_000).put(4601, 270_000).close().remember().open();
+        builder.batch(90, range(300, 1101)).batch(1000, range(2000, 2301));
         for (int i = 0; i < 10; i++) {
-            story.delete(100 + i).putExpiring(4700 + i, 300).put(1500 + i, 0);
+            builder.delete(100 + i).putExpiring(4700 + i, 300).put(1500 + i, 0);
         }
-        story.put(4602, 66_000).remember().merge().close().remember().openWithoutSealing();
+        builder.put(4602, 66_000).remember().merge().close().remember().openWithoutSealing();
         for (int i = 0; i < 10; i++) {
-            story.put(200 + i, 30 + 40 * i).delete(3000 + i);
+            builder.put(200 + i, 30 + 40 * i).delete(3000 + i);
         }
-        story.batch(80, range(3200, 3501)).put(4603, 70_000).put(4601, 265_000).remember();
-        return story.batch(100, range(2500, 2901))
+        builder.batch(80, range(3200, 3501))
+                .put(4603, 70_000)
+                .put(4601, 265_000)
+                .remember();
+        return builder.batch(100, range(2500, 2901))
                 .put(4600, 66_000)
                 .batch(20, range(4800, 4901))
-                .putUnforced(1, 90)
+                .putUnsynced(1, 90)
                 .batch(40, range(10, 41))
-                .putUnforced(2, 90)
+                .putUnsynced(2, 90)
                 .crash();
     }),
 
@@ -202,22 +205,22 @@ enum StoreImages implements Supplier<StoreImage> {
             .put(3, 400)
             .close());
 
-    private final Supplier<StoreImageBuilder> story;
+    private final Supplier<StoreImageBuilder> builder;
     private @Nullable StoreImage image; // guarded by this
 
     private static int[] range(int from, int to) {
         return IntStream.range(from, to).toArray();
     }
 
-    StoreImages(Supplier<StoreImageBuilder> story) {
-        this.story = story;
+    StoreImages(Supplier<StoreImageBuilder> builder) {
+        this.builder = builder;
     }
 
     @Override
     public StoreImage get() {
         synchronized (this) {
             if (image == null) {
-                image = story.get().end(name());
+                image = builder.get().end(name());
             }
             return image;
         }

@@ -80,7 +80,7 @@ final class TruncateWhileMapped {
             }
         }
         if (refused == 0 || refused == KEYS) {
-            throw new AssertionError(refused + " of " + KEYS + " were refused");
+            throw new AssertionError(refused + " of " + KEYS + " reads failed");
         }
     }
 
@@ -93,7 +93,7 @@ final class TruncateWhileMapped {
                     throw new AssertionError("key " + entry.key()[0] + " is wrong");
                 }
             }
-            throw new AssertionError("the walk has not noticed");
+            throw new AssertionError("the scan did not detect the truncation");
         } catch (StaveException e) {
             System.out.println(e);
         }

@@ -90,7 +90,7 @@ record UnsealedWrites(List<Extent> extents, List<SyncEvidence> proofs, int seale
     }
 
     /** Returns the newest state that the damaged files still prove synced. The store must not show an older one. */
-    int vouchedFor(StoreImage image, Map<String, byte[]> damaged) {
+    int provenSynced(StoreImage image, Map<String, byte[]> damaged) {
         int state = sealed;
         for (SyncEvidence proof : proofs) {
             byte[] now = damaged.get(proof.file);

@@ -96,7 +96,7 @@ class DiskSpaceTest {
         directory.usable(KEPT + 1000);
         StoreFullException full = assertThrows(StoreFullException.class, () -> space.admit(1001, 0, false));
         assertTrue(full.getMessage().contains("1001") && full.getMessage().contains("1000"), full.getMessage());
-        assertEquals(1, refusals.get(), "a merge may help");
+        assertEquals(1, refusals.get(), "the rejection triggers a merge");
     }
 
     @Test
@@ -123,7 +123,10 @@ class DiskSpaceTest {
         space.admit(DELETES + MARGIN - 100, 100, true);
         directory.usable(MERGE + 100);
         space.admit(50, 50, true);
-        assertThrows(StoreFullException.class, () -> space.admit(51, 50, true), "the rest is for merges");
+        assertThrows(
+                StoreFullException.class,
+                () -> space.admit(51, 50, true),
+                "the remaining space is reserved for merges");
     }
 
     /** A running merge has already consumed its part of the reserve. */
@@ -306,9 +309,9 @@ class DiskSpaceTest {
         space.round().begin(inputs);
         space.makeRoomForCopies(45_000);
         space.round().copied(45_000);
-        assertTrue(space.makeRoomForHintOfCopies(40_000), "it takes the place of that one");
+        assertTrue(space.makeRoomForHintOfCopies(40_000), "the new hint replaces the input's hint");
         directory.usable(40_000);
-        assertFalse(space.makeRoomForHintOfCopies(40_000), "the MANIFEST needs some");
+        assertFalse(space.makeRoomForHintOfCopies(40_000), "space is reserved for the MANIFEST");
     }
 
     @Test

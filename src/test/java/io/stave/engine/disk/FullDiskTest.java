@@ -78,7 +78,7 @@ class FullDiskTest {
                 assertThrows(StoreFullException.class, () -> store.put(new byte[] {1}, new byte[700]));
                 assertHolds(store, 0, written);
                 for (int i = 0; i < written; i++) {
-                    assertTrue(store.delete(Keys.value(i, 8)) > 0, "a full disk keeps nobody from deleting");
+                    assertTrue(store.delete(Keys.value(i, 8)) > 0, "deletes succeed on a full disk");
                     if (i % 30 == 29) {
                         // About 4 KB of the reserve is for deletes.
                         store.merge();
@@ -116,12 +116,12 @@ class FullDiskTest {
                 }
             }
             directory.capacity(volume - directory.free() + (40 << 20));
-            while (takes(store, Keys.value(put, 8), length)) {
+            while (tryPut(store, Keys.value(put, 8), length)) {
                 put++;
             }
             store.merge();
             for (int i = 0; i < put; i++) {
-                assertTrue(store.delete(Keys.value(i, 8)) > 0, "a full disk keeps nobody from deleting");
+                assertTrue(store.delete(Keys.value(i, 8)) > 0, "deletes succeed on a full disk");
             }
         }
     }
@@ -139,7 +139,7 @@ class FullDiskTest {
                             .count()
                     >= segments.size() - 1); // their hints take space
             long capacity = 120_000;
-            while (!takes(store, new byte[] {1}, 10)) {
+            while (!tryPut(store, new byte[] {1}, 10)) {
                 capacity += 200;
                 directory.capacity(capacity);
             }
@@ -164,7 +164,7 @@ class FullDiskTest {
         assertEquals(List.of(), directory.leaks());
     }
 
-    private static boolean takes(Stave store, byte[] key, int length) {
+    private static boolean tryPut(Stave store, byte[] key, int length) {
         try {
             return store.put(key, new byte[length]) > 0;
         } catch (StoreFullException e) {
@@ -205,14 +205,14 @@ class FullDiskTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {0, 40_000})
-    void deletingKeysInALoopEmptiesAStoreOnAFullDisk(long keptForRoot) throws IOException {
+    void deletingKeysInALoopEmptiesAStoreOnAFullDisk(long reservedForRoot) throws IOException {
         directory.capacity(400_000);
-        directory.keepForRoot(keptForRoot);
+        directory.reserveForRoot(reservedForRoot);
         try (Stave store = Engine.open(directory, OPTIONS.durability(Durability.OS), false)) {
             int written = fill(store, 0);
-            directory.takeWhatIsFree();
+            directory.fillDisk();
             for (int i = 0; i < written; i++) {
-                assertTrue(store.delete(Keys.value(i, 8)) > 0, "a full disk keeps nobody from deleting");
+                assertTrue(store.delete(Keys.value(i, 8)) > 0, "deletes succeed on a full disk");
             }
             assertEquals(0, store.stats().keys());
         }

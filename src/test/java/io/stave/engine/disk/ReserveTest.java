@@ -60,15 +60,15 @@ class ReserveTest {
         long usable = directory.usableBytes();
         Reserve reserve = Reserve.open(directory);
         assertTrue(reserve.grow(2 * PIECE));
-        assertEquals(PIECE, reserve.bytes(), "nobody waits for more than a piece");
+        assertEquals(PIECE, reserve.bytes(), "each call grows the file by one increment at most");
         assertTrue(reserve.grow(2 * PIECE));
-        assertFalse(reserve.grow(2 * PIECE), "it is as long as it should be");
-        assertEquals(usable - 2 * PIECE, directory.usableBytes(), "for real");
+        assertFalse(reserve.grow(2 * PIECE), "the file already has the target length");
+        assertEquals(usable - 2 * PIECE, directory.usableBytes(), "the space is really allocated");
         assertTrue(reserve.shrink(5000));
         assertEquals(2 * PIECE - 8192, reserve.bytes());
         assertTrue(reserve.grow(2 * PIECE));
         assertEquals(usable - 2 * PIECE, directory.usableBytes());
-        assertTrue(reserve.shrink(1 << 20), "all that there is");
+        assertTrue(reserve.shrink(1 << 20), "shrinks to zero");
         assertFalse(reserve.shrink(1), "nothing is left");
         assertFalse(directory.exists(Reserve.NAME));
         assertEquals(usable, directory.usableBytes());
@@ -90,11 +90,11 @@ class ReserveTest {
         directory.failAt(1, Fault.ENOSPC.on(Fault.Call.WRITE));
         assertFalse(reserve.grow(2 * PIECE));
         assertEquals(PIECE, reserve.bytes());
-        assertEquals(PIECE, directory.content(Reserve.NAME).length, "what was written of the rest is given back");
+        assertEquals(PIECE, directory.content(Reserve.NAME).length, "the partial growth is rolled back");
         assertTrue(reserve.grow(2 * PIECE));
         directory.failAt(1, Fault.EIO.on(Fault.Call.TRUNCATE));
         assertTrue(reserve.shrink(1));
-        assertFalse(directory.exists(Reserve.NAME), "what cannot be made shorter goes");
+        assertFalse(directory.exists(Reserve.NAME), "the file is deleted if it cannot be truncated");
         assertEquals(0, reserve.bytes());
     }
 
@@ -105,7 +105,7 @@ class ReserveTest {
         assertEquals(2 * PIECE, next.bytes());
         assertTrue(next.shrink(PIECE));
         assertEquals(PIECE, next.bytes());
-        assertTrue(next.grow(3 * PIECE), "from the beginning, for it is another's");
+        assertTrue(next.grow(3 * PIECE), "a file left by another process is rewritten from the start");
         next.close();
         assertEquals(PIECE, directory.content(Reserve.NAME).length);
         assertEquals(List.of(), directory.leaks());
@@ -120,7 +120,7 @@ class ReserveTest {
     }
 
     /** Returns a store with some segments and a RESERVE file, on a disk that a foreign file then fills completely. */
-    private Stave filledByOthers() throws IOException {
+    private Stave storeOnExternallyFilledDisk() throws IOException {
         directory.capacity(VOLUME);
         Stave store = Engine.open(directory, OPTIONS, true);
         for (int i = 0; i < 150; i++) {
@@ -137,16 +137,16 @@ class ReserveTest {
 
     @Test
     void deletesAndMergesWorkOnExternallyFilledDisk() throws IOException {
-        try (Stave store = filledByOthers()) {
+        try (Stave store = storeOnExternallyFilledDisk()) {
             long length = length();
             assertThrows(StoreFullException.class, () -> store.put(key(999), new byte[500]));
             for (int i = 0; i < 20; i++) {
                 assertTrue(store.delete(key(i)) > 0, "delete " + i);
             }
-            assertTrue(length() < length, "the deletes have some of it");
-            assertTrue(length() > 8192 * 5 / 4, "and the merge has its part");
+            assertTrue(length() < length, "the deletes used part of the reserve");
+            assertTrue(length() > 8192 * 5 / 4, "the merge's share remains");
             assertTrue(store.merge().bytesReclaimed() > 15 * 500, "the first two segments are dead");
-            assertEquals(length, length(), 4096, "what the merge has gained is taken at once");
+            assertEquals(length, length(), 4096, "space freed by the merge refills the reserve immediately");
             assertArrayEquals(Keys.value(30, 500), store.get(key(30)));
         }
         assertEquals(List.of(), directory.leaks());
@@ -154,7 +154,7 @@ class ReserveTest {
 
     @Test
     void storeOpensOnExternallyFilledDisk() throws IOException {
-        Stave store = filledByOthers();
+        Stave store = storeOnExternallyFilledDisk();
         // Crash without closing the store.
         SimulatedDirectory after = directory.crash(CrashState.everything());
         assertNotNull(store);
@@ -167,7 +167,7 @@ class ReserveTest {
 
     @Test
     void reserveFileIsRegrownWhenSpaceBecomesFree() throws IOException {
-        try (Stave store = filledByOthers()) {
+        try (Stave store = storeOnExternallyFilledDisk()) {
             long length = length();
             for (int i = 30; i < 40; i++) {
                 store.delete(key(i));
@@ -182,7 +182,7 @@ class ReserveTest {
             for (int i = 0; i < 30; i++) {
                 store.put(key(i), Keys.value(i, 500));
             }
-            assertEquals(0, length(), "where there is plenty of room nothing is held");
+            assertEquals(0, length(), "no space is reserved on a disk with ample free space");
         }
     }
 }

@@ -55,15 +55,15 @@ class SegmentSizingTest {
         LiveSegments segments = new LiveSegments(List.of(segment));
         long volume = 1000 * 1024 * MIB;
         SegmentSizing sizing = new SegmentSizing(segments, MergePolicy.automatic(), 256 * MIB, volume);
-        assertEquals(32 * MIB, sizing.ofLog(), "all of it is dead");
+        assertEquals(32 * MIB, sizing.ofLog(), "the segment is all garbage");
         segment.addLive((int) (960 * MIB));
-        assertEquals(32 * MIB, sizing.ofLog(), "a sixteenth of it is dead");
+        assertEquals(32 * MIB, sizing.ofLog(), "a sixteenth of the segment is garbage");
         segment.addLive((int) (20 * MIB));
         assertEquals(128 * MIB, sizing.ofLog());
-        assertEquals(32 * MIB, sizing.now(), "what a merge needs is the same, or one could take from the next");
+        assertEquals(32 * MIB, sizing.now(), "the space that a merge needs does not change");
         SegmentSizing tight =
                 new SegmentSizing(segments, MergePolicy.automatic().deadBytes(8 * MIB), 256 * MIB, volume);
-        assertEquals(32 * MIB, tight.ofLog(), "merges hold it where it is");
+        assertEquals(32 * MIB, tight.ofLog(), "a low garbage limit keeps segments short");
     }
 
     @Test

@@ -54,7 +54,7 @@ class WriteControllerTest {
         return clock.now - started;
     }
 
-    private void mergeGivesBack10MiBASecond() {
+    private void mergeReclaims10MiBPerSecond() {
         for (int i = 0; i < 50; i++) {
             controller.reclaimed(10 * MIB, TimeUnit.SECONDS.toNanos(1));
         }
@@ -72,7 +72,7 @@ class WriteControllerTest {
     @Test
     void writeRateEqualsMergeRateAtHalfOfFullThrottling() {
         controller.planned(true);
-        mergeGivesBack10MiBASecond();
+        mergeReclaims10MiBPerSecond();
         dead(LIMIT + STEP / 2);
         long nanos = append(10 * 16);
         assertEquals(1, nanos / 1e9, 0.1);
@@ -84,7 +84,7 @@ class WriteControllerTest {
     @Test
     void writeStallsLengthenAsGarbageGrows() {
         controller.planned(true);
-        mergeGivesBack10MiBASecond();
+        mergeReclaims10MiBPerSecond();
         long before = 0;
         for (int eighth = 1; eighth < 8; eighth++) {
             dead(LIMIT + eighth * STEP / 8);
@@ -107,7 +107,7 @@ class WriteControllerTest {
     @Test
     void writeRateIsAtLeastASixteenthOfMergeRate() {
         controller.planned(true);
-        mergeGivesBack10MiBASecond();
+        mergeReclaims10MiBPerSecond();
         dead(STORE / 2);
         assertEquals(16, append(10 * 16) / 1e9, 0.1);
     }
@@ -122,7 +122,7 @@ class WriteControllerTest {
         assertEquals(
                 1000,
                 GarbageThreshold.forThrottling(policy.deadBytes(1000), 100_000, 16 * MIB),
-                "unless the policy says so");
+                "an explicit limit in the policy applies");
     }
 
     @Test
@@ -135,7 +135,7 @@ class WriteControllerTest {
         assertEquals(0, append(100));
         assertFalse(controller.engaged());
         assertEquals(0, controller.lastNanos());
-        assertTrue(controller.totalNanos() > 0, "but what was stays on the books");
+        assertTrue(controller.totalNanos() > 0, "earlier stalls remain in the statistics");
     }
 
     @Test
@@ -154,18 +154,18 @@ class WriteControllerTest {
 
     @Test
     void garbageCreatedSinceLastMergePlanCausesStalls() {
-        mergeGivesBack10MiBASecond();
+        mergeReclaims10MiBPerSecond();
         dead(LIMIT);
         controller.planned(false);
         assertEquals(0, append(160));
         dead(LIMIT + STEP / 2);
-        assertEquals(1, append(160) / 1e9, 0.1, "there was nothing to merge, but now there is");
+        assertEquals(1, append(160) / 1e9, 0.1, "new garbage since the empty plan causes stalls");
         controller.planned(false);
-        assertEquals(0, append(160), "it has looked, and there is nothing");
+        assertEquals(0, append(160), "the latest plan found nothing to merge");
         dead(LIMIT + STEP / 2 + STEP);
         assertEquals(0, append(160));
         dead(LIMIT + 2 * STEP);
-        assertEquals(1, append(160) / 1e9, 0.1, "it has not looked at these");
+        assertEquals(1, append(160) / 1e9, 0.1, "the latest plan does not cover this garbage");
     }
 
     @Test
@@ -199,7 +199,7 @@ class WriteControllerTest {
     void nearlyFullDiskThrottlesWrites() {
         dead(0);
         controller.planned(true);
-        mergeGivesBack10MiBASecond();
+        mergeReclaims10MiBPerSecond();
         long started = clock.now;
         for (int i = 0; i < 160; i++) {
             controller.admit(64 << 10, 0.5);
@@ -228,7 +228,7 @@ class WriteControllerTest {
         controller.planned(true);
         active.advance(5 * MIB - SegmentHeader.LENGTH, 100);
         long length = new SegmentSizing(segments, MergePolicy.automatic(), 256 * MIB, 1L << 40).now();
-        assertEquals(0, append(100), "it can be had with the next seal");
+        assertEquals(0, append(100), "this garbage becomes reclaimable at the next seal");
         active.advance(length + 45 * MIB - 5 * MIB, 200);
         assertTrue(append(100) > 0, "the sealer is behind");
     }

@@ -10,59 +10,59 @@ final class BlobScripts {
 
     private BlobScripts() {}
 
-    static void written(ScriptedStore life) {
-        life.open();
-        life.put(0, 40);
-        life.put(0, LARGE);
-        life.put(1, LARGE);
-        life.put(0, LARGE + 700);
-        life.put(0, 30);
-        life.compareAndSet(1, LARGE, false);
-        life.setExpiry(1, 1000);
-        life.close();
-        life.open();
-        life.delete(1);
+    static void written(ScriptedStore script) {
+        script.open();
+        script.put(0, 40);
+        script.put(0, LARGE);
+        script.put(1, LARGE);
+        script.put(0, LARGE + 700);
+        script.put(0, 30);
+        script.compareAndSet(1, LARGE, false);
+        script.setExpiry(1, 1000);
+        script.close();
+        script.open();
+        script.delete(1);
     }
 
     /** The writes that supersede a blob do not request an fsync. */
-    static void unforced(ScriptedStore life) {
-        life.open();
-        life.put(0, LARGE);
-        life.promise(Durability.OS);
-        life.put(1, 50);
-        life.put(0, 60);
-        life.delete(0);
-        life.put(1, LARGE);
-        life.setExpiry(1, 500);
-        life.advance(500);
-        life.sweep();
-        life.put(2, 40);
+    static void unsynced(ScriptedStore script) {
+        script.open();
+        script.put(0, LARGE);
+        script.useDurability(Durability.OS);
+        script.put(1, 50);
+        script.put(0, 60);
+        script.delete(0);
+        script.put(1, LARGE);
+        script.setExpiry(1, 500);
+        script.advance(500);
+        script.sweep();
+        script.put(2, 40);
     }
 
-    static void uploaded(ScriptedStore life) {
-        life.open();
-        life.put(0, 40);
-        life.upload(0, LARGE);
-        life.upload(1, 300);
-        life.delete(0);
-        life.promise(Durability.OS);
-        life.upload(1, LARGE);
-        life.close();
-        life.open();
+    static void uploaded(ScriptedStore script) {
+        script.open();
+        script.put(0, 40);
+        script.upload(0, LARGE);
+        script.upload(1, 300);
+        script.delete(0);
+        script.useDurability(Durability.OS);
+        script.upload(1, LARGE);
+        script.close();
+        script.open();
     }
 
-    static void merged(ScriptedStore life) {
-        life.open();
-        life.put(0, LARGE);
+    static void merged(ScriptedStore script) {
+        script.open();
+        script.put(0, LARGE);
         for (int i = 0; i < 5; i++) {
-            life.put(2, 1700);
+            script.put(2, 1700);
         }
-        life.put(1, LARGE, 800);
-        life.snapshot();
-        life.put(0, LARGE);
-        life.advance(800);
-        life.merge();
-        life.closeSnapshots();
-        life.delete(0);
+        script.put(1, LARGE, 800);
+        script.snapshot();
+        script.put(0, LARGE);
+        script.advance(800);
+        script.merge();
+        script.closeSnapshots();
+        script.delete(0);
     }
 }

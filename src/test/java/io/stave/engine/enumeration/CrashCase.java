@@ -36,7 +36,7 @@ record CrashCase(
         String[] eachState = stateAndDamage[0].split(THEN);
         if (eachPoint.length != eachState.length) {
             throw new IllegalArgumentException(
-                    "as many states as points, please, divided by '" + THEN + "': " + points + ": " + states);
+                    "expected one state per point, separated by '" + THEN + "': " + points + ": " + states);
         }
         List<CrashPoint> crashes = new ArrayList<>();
         for (int i = 0; i < eachPoint.length; i++) {
@@ -125,15 +125,15 @@ record CrashCase(
     }
 
     /** Recovers and checks the result. The first crash must be checked before a crash during its recovery. */
-    void judge() {
+    void checkOutcome() {
         if (damage != null) {
-            SyncedByteCorruption.judge(left(), now());
+            SyncedByteCorruption.checkOutcome(left(), now());
             return;
         }
-        RecoveryOutcome outcome = RecoveryChecker.judge(left(), now());
+        RecoveryOutcome outcome = RecoveryChecker.checkOutcome(left(), now());
         recording.check(point(), outcome);
         if (depth() > 1) {
-            checkSame(RecoveryChecker.judge(first().left(), now()), outcome);
+            checkSame(RecoveryChecker.checkOutcome(first().left(), now()), outcome);
         }
     }
 

@@ -15,7 +15,7 @@ final class CrashCounts {
     private final LongAdder[] states = adders();
     private final LongAdder[] distinct = adders();
     private final LongAdder recoveries = new LongAdder();
-    private final LongAdder judged = new LongAdder();
+    private final LongAdder checked = new LongAdder();
     private final LongAdder damages = new LongAdder();
 
     private static LongAdder[] adders() {
@@ -39,8 +39,8 @@ final class CrashCounts {
     }
 
     /** Counts distinct disk contents that were checked. */
-    void judged(int contents) {
-        judged.add(contents);
+    void checked(int contents) {
+        checked.add(contents);
     }
 
     /** Counts a detected corruption. */
@@ -55,7 +55,7 @@ final class CrashCounts {
             distinct[depth].add(other.distinct[depth].sum());
         }
         recoveries.add(other.recoveries.sum());
-        judged.add(other.judged.sum());
+        checked.add(other.checked.sum());
         damages.add(other.damages.sum());
     }
 
@@ -89,7 +89,7 @@ final class CrashCounts {
                 points[2].sum(),
                 states[2].sum(),
                 distinct[2].sum(),
-                judged.sum(),
+                checked.sum(),
                 damages.sum());
     }
 }

@@ -31,7 +31,7 @@ final class CrashEnumerator implements AutoCloseable {
     private final int most;
     private final NestedCrashMode deeper;
     private final ExecutorService executor;
-    private final CrashCounts tally = new CrashCounts();
+    private final CrashCounts counts = new CrashCounts();
 
     /**
      * Creates an enumerator with its own thread pool.
@@ -50,8 +50,8 @@ final class CrashEnumerator implements AutoCloseable {
     }
 
     /** Returns the totals so far. */
-    CrashCounts tally() {
-        return tally;
+    CrashCounts counts() {
+        return counts;
     }
 
     /**
@@ -83,8 +83,8 @@ final class CrashEnumerator implements AutoCloseable {
         } finally {
             chunks.forEach(chunk -> chunk.cancel(false));
         }
-        its.judged(outcomes.count());
-        tally.add(its);
+        its.checked(outcomes.count());
+        counts.add(its);
         return its;
     }
 
@@ -112,7 +112,7 @@ final class CrashEnumerator implements AutoCloseable {
         List<CrashState> states = StateSpace.at(replay.unsynced(), seed);
         Map<StateFingerprint, CheckedState> met = new LinkedHashMap<>();
         for (CrashState state : states) {
-            judge(new CrashCase(recording, point, state), replay, outcomes, met);
+            checkOutcome(new CrashCase(recording, point, state), replay, outcomes, met);
         }
         its.point(1, states.size(), met.size());
         damage(new CrashCase(recording, point, CrashState.syncedOnly()), replay, seed, its);
@@ -122,30 +122,30 @@ final class CrashEnumerator implements AutoCloseable {
     }
 
     /** Corrupts synced bytes, which no crash does. */
-    private static void damage(CrashCase spot, Replay replay, long seed, CrashCounts its) {
+    private static void damage(CrashCase crashCase, Replay replay, long seed, CrashCounts its) {
         SimulatedDirectory left = replay.afterCrash(CrashState.syncedOnly());
         for (SyncedByteCorruption damage : SyncedByteCorruption.to(left, seed)) {
             SimulatedDirectory damaged = damage.done(left);
-            demand(spot.with(damage), () -> SyncedByteCorruption.judge(damaged, spot.now()));
+            runCheck(crashCase.with(damage), () -> SyncedByteCorruption.checkOutcome(damaged, crashCase.now()));
             its.damage();
         }
     }
 
     /** Crashes at every point of one recovery. */
     private static void crashInRecovery(
-            CrashCase spot, RecoveryOutcome expected, OutcomeCache outcomes, CrashCounts its) {
-        Replay replay = spot.recovery();
+            CrashCase crashCase, RecoveryOutcome expected, OutcomeCache outcomes, CrashCounts its) {
+        Replay replay = crashCase.recovery();
         its.recovery();
         while (true) {
             int point = replay.point();
             List<Operation> unsynced = replay.unsynced();
             List<CrashState> states =
-                    StateSpace.withoutBytes(unsynced, spot.recording().seed() + point);
+                    StateSpace.withoutBytes(unsynced, crashCase.recording().seed() + point);
             Map<StateFingerprint, CheckedState> met = new HashMap<>();
             for (CrashState state : states) {
-                CrashCase there = spot.then(point, state);
-                RecoveryOutcome outcome = judge(there, replay, outcomes, met);
-                demand(there, () -> CrashCase.checkSame(expected, outcome));
+                CrashCase there = crashCase.then(point, state);
+                RecoveryOutcome outcome = checkOutcome(there, replay, outcomes, met);
+                runCheck(there, () -> CrashCase.checkSame(expected, outcome));
             }
             its.point(2, states.size(), met.size());
             if (!replay.hasNext()) {
@@ -155,30 +155,30 @@ final class CrashEnumerator implements AutoCloseable {
         }
     }
 
-    private static RecoveryOutcome judge(
-            CrashCase spot, Replay replay, OutcomeCache outcomes, Map<StateFingerprint, CheckedState> met) {
-        CrashState state = spot.crashes().get(spot.depth() - 1).state();
+    private static RecoveryOutcome checkOutcome(
+            CrashCase crashCase, Replay replay, OutcomeCache outcomes, Map<StateFingerprint, CheckedState> met) {
+        CrashState state = crashCase.crashes().get(crashCase.depth() - 1).state();
         SimulatedDirectory left = replay.afterCrash(state);
-        StateFingerprint content = StateFingerprint.of(left, spot.now());
+        StateFingerprint content = StateFingerprint.of(left, crashCase.now());
         CheckedState before = met.get(content);
         if (before != null) {
             return before.outcome();
         }
         RecoveryOutcome[] outcome = new RecoveryOutcome[1];
-        demand(spot, () -> {
+        runCheck(crashCase, () -> {
             outcome[0] = outcomes.of(left, content);
-            spot.recording().check(spot.point(), outcome[0]);
+            crashCase.recording().check(crashCase.point(), outcome[0]);
         });
         met.put(content, new CheckedState(content, state, outcome[0]));
         return outcome[0];
     }
 
     /** Runs a check and adds the crash case to any failure. */
-    private static void demand(CrashCase spot, Runnable demand) {
+    private static void runCheck(CrashCase crashCase, Runnable check) {
         try {
-            demand.run();
+            check.run();
         } catch (RuntimeException | Error e) {
-            throw new AssertionError("a crash state that must not be: " + e + "\n" + spot.describe(), e);
+            throw new AssertionError("invalid crash state: " + e + "\n" + crashCase.describe(), e);
         }
     }
 

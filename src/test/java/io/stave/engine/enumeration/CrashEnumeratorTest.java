@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CrashEnumeratorTest {
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -46,7 +46,7 @@ class CrashEnumeratorTest {
         Recording one = workload.record(3);
         Recording two = workload.record(3);
         assertEquals(show(one), show(two));
-        if (Set.of(Workload.RECOVER_CUT_IN_FRONT, Workload.RECOVER_UNSEALED, Workload.RECOVER_KILLED_UNSEALED)
+        if (Set.of(Workload.RECOVER_TORN_EARLIER_SEGMENT, Workload.RECOVER_UNSEALED, Workload.RECOVER_KILLED_UNSEALED)
                 .contains(workload)) {
             return; // these open a store with background threads, whose MANIFEST has a random epoch id
         }
@@ -120,20 +120,21 @@ class CrashEnumeratorTest {
             Replay replay = recording.replay();
             replay.to(point);
             for (CrashState state : StateSpace.at(replay.unsynced(), 5)) {
-                assertLeadsBack(new CrashCase(recording, point, state));
+                assertReproducible(new CrashCase(recording, point, state));
             }
         }
         CrashCase crash = new CrashCase(recording, 19, CrashState.everything());
-        assertLeadsBack(crash.then(9, CrashState.syncedOnly()));
-        assertLeadsBack(crash.with(new SyncedByteCorruption(SegmentNames.segment(1), 40)));
+        assertReproducible(crash.then(9, CrashState.syncedOnly()));
+        assertReproducible(crash.with(new SyncedByteCorruption(SegmentNames.segment(1), 40)));
         assertThrows(IllegalArgumentException.class, () -> CrashCase.parse(recording, "1,2", "everything"));
     }
 
-    private static void assertLeadsBack(CrashCase spot) {
-        CrashCase again = CrashCase.parse(spot.recording(), spot.points(), spot.states());
-        assertEquals(spot.states(), again.states());
-        assertEquals(StateFingerprint.of(spot.left(), 0), StateFingerprint.of(again.left(), 0), spot::states);
-        assertTrue(spot.describe().contains("-Dstave.crash.state='" + spot.states() + "'"), spot::describe);
+    private static void assertReproducible(CrashCase crashCase) {
+        CrashCase again = CrashCase.parse(crashCase.recording(), crashCase.points(), crashCase.states());
+        assertEquals(crashCase.states(), again.states());
+        assertEquals(StateFingerprint.of(crashCase.left(), 0), StateFingerprint.of(again.left(), 0), crashCase::states);
+        assertTrue(
+                crashCase.describe().contains("-Dstave.crash.state='" + crashCase.states() + "'"), crashCase::describe);
     }
 
     @Test
@@ -174,9 +175,9 @@ class CrashEnumeratorTest {
         int points = 0;
         for (Replay replay = recording.replay(); ; replay.step()) {
             for (CrashState state : StateSpace.at(replay.unsynced(), recording.seed() * 1_000_003 + replay.point())) {
-                CrashCase spot = new CrashCase(recording, replay.point(), state);
-                if (different.add(StateFingerprint.of(replay.afterCrash(state), spot.now()))) {
-                    Replay recovery = spot.recovery();
+                CrashCase crashCase = new CrashCase(recording, replay.point(), state);
+                if (different.add(StateFingerprint.of(replay.afterCrash(state), crashCase.now()))) {
+                    Replay recovery = crashCase.recovery();
                     while (recovery.hasNext()) {
                         recovery.step();
                     }
@@ -187,14 +188,14 @@ class CrashEnumeratorTest {
                 break;
             }
         }
-        CrashCounts all = tally(recording, NestedCrashMode.STATES);
+        CrashCounts all = counts(recording, NestedCrashMode.STATES);
         assertEquals(different.size(), all.recoveries());
         assertEquals(points, all.points(2));
         assertEquals(
-                recording.end() + 1, tally(recording, NestedCrashMode.POINTS).recoveries());
+                recording.end() + 1, counts(recording, NestedCrashMode.POINTS).recoveries());
     }
 
-    private static CrashCounts tally(Recording recording, NestedCrashMode deeper) {
+    private static CrashCounts counts(Recording recording, NestedCrashMode deeper) {
         try (CrashEnumerator enumeration = new CrashEnumerator(2, Integer.MAX_VALUE, deeper)) {
             return enumeration.enumerate(recording);
         }
@@ -202,7 +203,7 @@ class CrashEnumeratorTest {
 
     // ---- a disk that ignores fsync is equivalent to a store that omits it
 
-    private static String convicted(Workload workload, UnaryOperator<StoreDirectory> lie) {
+    private static String detectedViolation(Workload workload, UnaryOperator<StoreDirectory> lie) {
         try (CrashEnumerator enumeration = new CrashEnumerator(1, Integer.MAX_VALUE, NestedCrashMode.SOME)) {
             AssertionError error =
                     assertThrows(AssertionError.class, () -> enumeration.enumerate(workload.record(1, lie)));
@@ -212,19 +213,19 @@ class CrashEnumeratorTest {
 
     @Test
     void crashCheckerDetectsMissingSegmentFsync() {
-        String message = convicted(Workload.PUT, LyingDisk.aboutFiles(name -> name.endsWith(".seg")));
+        String message = detectedViolation(Workload.PUT, LyingDisk.ignoringFileSyncs(name -> name.endsWith(".seg")));
         assertTrue(message.contains("workload PUT, seed 1, point "), message);
         assertTrue(message.contains("replay: mvn test -Dtest=CrashStatesTest"), message);
     }
 
     @Test
     void crashCheckerDetectsMissingManifestFsync() {
-        convicted(Workload.PUT, LyingDisk.aboutFiles(name -> name.startsWith("MANIFEST")));
+        detectedViolation(Workload.PUT, LyingDisk.ignoringFileSyncs(name -> name.startsWith("MANIFEST")));
     }
 
     @Test
     void crashCheckerDetectsMissingDirectoryFsync() {
-        convicted(Workload.PUT, LyingDisk.aboutNames());
+        detectedViolation(Workload.PUT, LyingDisk.ignoringDirectorySyncs());
     }
 
     /** The disk lies only about merge outputs, which are the segments that are never extended. */
@@ -236,6 +237,7 @@ class CrashEnumeratorTest {
                 appended.add(operation.name());
             }
         }
-        convicted(Workload.MERGE, LyingDisk.aboutFiles(name -> name.endsWith(".seg") && !appended.contains(name)));
+        detectedViolation(
+                Workload.MERGE, LyingDisk.ignoringFileSyncs(name -> name.endsWith(".seg") && !appended.contains(name)));
     }
 }

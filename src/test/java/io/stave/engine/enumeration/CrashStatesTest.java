@@ -47,7 +47,7 @@ class CrashStatesTest {
                     .toUpperCase(Locale.ROOT));
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -64,11 +64,11 @@ class CrashStatesTest {
             long seed = FIRST_SEED;
             do {
                 round(enumeration, workloads, seed++);
-                say("Crash states, seeds " + FIRST_SEED + " to " + (seed - 1) + ": " + enumeration.tally());
-            } while (enumeration.tally().states() < STATES);
+                print("Crash states, seeds " + FIRST_SEED + " to " + (seed - 1) + ": " + enumeration.counts());
+            } while (enumeration.counts().states() < STATES);
             if (ONLY == null) {
-                long each = enumeration.tally().states() / (seed - FIRST_SEED);
-                assertTrue(each >= MIN_STATES_PER_ROUND, each + " states a round");
+                long each = enumeration.counts().states() / (seed - FIRST_SEED);
+                assertTrue(each >= MIN_STATES_PER_ROUND, each + " states per round");
             }
         }
     }
@@ -77,19 +77,19 @@ class CrashStatesTest {
         for (Workload workload : workloads) {
             long started = System.nanoTime();
             CrashCounts its = enumeration.enumerate(workload.record(seed));
-            say(String.format(Locale.ROOT, "%-24s %5.1f s: %s", workload, (System.nanoTime() - started) / 1e9, its));
+            print(String.format(Locale.ROOT, "%-24s %5.1f s: %s", workload, (System.nanoTime() - started) / 1e9, its));
         }
     }
 
     private static void replay(String point) {
         Recording recording = Workload.valueOf(String.valueOf(ONLY)).record(FIRST_SEED);
-        CrashCase spot = CrashCase.parse(recording, point, STATE);
-        say(spot.describe());
-        spot.judge();
-        say("It is as it has to be.");
+        CrashCase crashCase = CrashCase.parse(recording, point, STATE);
+        print(crashCase.describe());
+        crashCase.checkOutcome();
+        print("It is as it has to be.");
     }
 
-    private static void say(String line) {
+    private static void print(String line) {
         System.out.println(line);
     }
 }

@@ -19,7 +19,7 @@ class KeydirCrashStatesTest {
     private static final int POINTS = TestDepth.of(12, 12, Integer.MAX_VALUE);
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -29,9 +29,9 @@ class KeydirCrashStatesTest {
         assumeFalse(ChosenKeydir.isCompact(), "CrashStatesTest tries all workloads with the compact keydir");
         try (CrashEnumerator enumeration =
                 new CrashEnumerator(Runtime.getRuntime().availableProcessors(), POINTS, NestedCrashMode.SOME)) {
-            CrashCounts tally = enumeration.enumerate(workload.record(1));
-            System.out.println(workload + " with " + ChosenKeydir.KIND + ": " + tally);
-            assertTrue(tally.states() > 30, tally::toString);
+            CrashCounts counts = enumeration.enumerate(workload.record(1));
+            System.out.println(workload + " with " + ChosenKeydir.KIND + ": " + counts);
+            assertTrue(counts.states() > 30, counts::toString);
         }
     }
 }

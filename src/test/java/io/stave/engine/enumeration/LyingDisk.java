@@ -10,12 +10,12 @@ final class LyingDisk {
     private LyingDisk() {}
 
     /** Ignores fsyncs of the files with matching names. */
-    static UnaryOperator<StoreDirectory> aboutFiles(Predicate<String> files) {
+    static UnaryOperator<StoreDirectory> ignoringFileSyncs(Predicate<String> files) {
         return disk -> InterceptingDirectory.before(disk, (what, file) -> !what.equals("force") || !files.test(file));
     }
 
     /** Ignores directory fsyncs. */
-    static UnaryOperator<StoreDirectory> aboutNames() {
+    static UnaryOperator<StoreDirectory> ignoringDirectorySyncs() {
         return disk -> InterceptingDirectory.before(disk, (what, file) -> !what.equals("forceNames"));
     }
 }

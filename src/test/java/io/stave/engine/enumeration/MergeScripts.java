@@ -16,171 +16,171 @@ final class MergeScripts {
     private MergeScripts() {}
 
     /** Three segments and the active one, with dead records in each and tombstones for records in others. */
-    private static void live(ScriptedStore life) {
-        life.open();
-        life.put(0, 900);
-        life.put(1, 900);
-        life.put(2, 900);
-        life.put(3, 900);
-        life.delete(0);
-        life.put(1, 900);
-        life.put(4, 900);
-        life.delete(3);
-        life.put(5, 1700);
-        life.put(2, 900);
-        life.delete(4);
-        life.put(6, 900);
-        life.put(0, 60);
+    private static void live(ScriptedStore script) {
+        script.open();
+        script.put(0, 900);
+        script.put(1, 900);
+        script.put(2, 900);
+        script.put(3, 900);
+        script.delete(0);
+        script.put(1, 900);
+        script.put(4, 900);
+        script.delete(3);
+        script.put(5, 1700);
+        script.put(2, 900);
+        script.delete(4);
+        script.put(6, 900);
+        script.put(0, 60);
     }
 
-    static void all(ScriptedStore life) {
-        live(life);
-        life.merge();
-        life.put(7, 40);
+    static void all(ScriptedStore script) {
+        live(script);
+        script.merge();
+        script.put(7, 40);
     }
 
-    static void twice(ScriptedStore life) {
-        live(life);
-        life.merge();
-        life.put(1, 60);
-        life.delete(2);
-        life.merge();
-        life.delete(5);
-        life.merge();
+    static void twice(ScriptedStore script) {
+        live(script);
+        script.merge();
+        script.put(1, 60);
+        script.delete(2);
+        script.merge();
+        script.delete(5);
+        script.merge();
     }
 
     /** Compresses, merges compressed segments with uncompressed ones, and decompresses again. */
-    static void compressed(ScriptedStore life) {
-        life.compression(Compression.ZSTD);
-        twice(life);
-        life.close();
-        life.compression(Compression.NONE);
-        life.open();
-        life.put(3, 900);
-        life.merge();
+    static void compressed(ScriptedStore script) {
+        script.compression(Compression.ZSTD);
+        twice(script);
+        script.close();
+        script.compression(Compression.NONE);
+        script.open();
+        script.put(3, 900);
+        script.merge();
     }
 
     /** Writes enough values for a dictionary to be trained. */
-    static void withDictionary(ScriptedStore life) {
-        life.compression(Compression.ZSTD);
-        life.open();
+    static void withDictionary(ScriptedStore script) {
+        script.compression(Compression.ZSTD);
+        script.open();
         for (int i = 0; i < 30; i++) {
-            life.put(i % ScriptedStore.FRESH, i < 20 ? 200 : 1000);
+            script.put(i % ScriptedStore.FRESH, i < 20 ? 200 : 1000);
         }
-        life.merge();
-        life.delete(0);
-        life.merge();
+        script.merge();
+        script.delete(0);
+        script.merge();
     }
 
     /** Each round omits segments whose records are shadowed by tombstones in its inputs. */
-    static void partial(ScriptedStore life) {
-        life.open();
-        life.put(0, 1700);
-        life.put(1, 1700);
-        life.put(2, 1700);
-        life.put(3, 1700);
-        life.put(4, 3200);
-        life.delete(0);
-        life.delete(2);
-        life.put(5, 3200);
-        life.delete(4);
-        life.merge(3L);
-        life.merge(2L);
-        life.put(6, 40);
-        life.merge(1L);
-        life.merge();
+    static void partial(ScriptedStore script) {
+        script.open();
+        script.put(0, 1700);
+        script.put(1, 1700);
+        script.put(2, 1700);
+        script.put(3, 1700);
+        script.put(4, 3200);
+        script.delete(0);
+        script.delete(2);
+        script.put(5, 3200);
+        script.delete(4);
+        script.merge(3L);
+        script.merge(2L);
+        script.put(6, 40);
+        script.merge(1L);
+        script.merge();
     }
 
     /** Segments that hold mostly tombstones. */
-    static void tombstones(ScriptedStore life) {
-        life.open();
+    static void tombstones(ScriptedStore script) {
+        script.open();
         for (int key = 0; key < 6; key++) {
-            life.put(key, 1150);
+            script.put(key, 1150);
         }
-        life.put(6, 3200);
+        script.put(6, 3200);
         for (int key = 0; key < 5; key++) {
-            life.delete(key);
+            script.delete(key);
         }
-        life.put(7, 3200);
-        life.delete(6);
-        life.merge(3L);
-        life.merge(2L, 6L); // 5 was created in advance
-        life.merge();
-        life.put(0, 40);
-        life.merge();
+        script.put(7, 3200);
+        script.delete(6);
+        script.merge(3L);
+        script.merge(2L, 6L); // 5 was created in advance
+        script.merge();
+        script.put(0, 40);
+        script.merge();
     }
 
     /** Expiring puts shadow older ones in segments that are merged later. */
-    static void expired(ScriptedStore life) {
-        life.open();
-        life.put(0, 1700);
-        life.put(1, 1700);
-        life.put(0, 1700, 100);
-        life.put(2, 1700, 300);
-        life.put(1, 1700, 100);
-        life.put(3, 1700);
-        life.put(4, 3500);
-        life.advance(150);
-        life.merge(2L);
-        life.sweep();
-        life.merge(3L);
-        life.advance(200);
-        life.delete(3);
-        life.merge();
-        life.put(2, 60, 50);
-        life.advance(100);
-        life.merge();
+    static void expired(ScriptedStore script) {
+        script.open();
+        script.put(0, 1700);
+        script.put(1, 1700);
+        script.put(0, 1700, 100);
+        script.put(2, 1700, 300);
+        script.put(1, 1700, 100);
+        script.put(3, 1700);
+        script.put(4, 3500);
+        script.advance(150);
+        script.merge(2L);
+        script.sweep();
+        script.merge(3L);
+        script.advance(200);
+        script.delete(3);
+        script.merge();
+        script.put(2, 60, 50);
+        script.advance(100);
+        script.merge();
     }
 
     /** The records that supersede the inputs are in the active segment and unsynced. */
-    static void besideUnforced(ScriptedStore life) {
-        life.open();
-        life.put(0, 1200);
-        life.put(1, 1200);
-        life.put(2, 1200);
-        life.put(3, 3000);
-        life.promise(Durability.OS);
-        life.put(0, 60);
-        life.delete(1);
-        life.put(2, 60);
-        life.merge(1L);
-        life.put(0, 70);
-        life.put(3, 70);
-        life.merge();
+    static void withUnsyncedWrites(ScriptedStore script) {
+        script.open();
+        script.put(0, 1200);
+        script.put(1, 1200);
+        script.put(2, 1200);
+        script.put(3, 3000);
+        script.useDurability(Durability.OS);
+        script.put(0, 60);
+        script.delete(1);
+        script.put(2, 60);
+        script.merge(1L);
+        script.put(0, 70);
+        script.put(3, 70);
+        script.merge();
     }
 
     /** An open snapshot retains the merge's input files. */
-    static void besideSnapshots(ScriptedStore life) {
-        life.open();
-        life.put(0, 1700);
-        life.put(1, 1700);
-        life.snapshot();
-        life.put(0, 1700);
-        life.delete(1);
-        life.put(2, 1700);
-        life.merge();
-        life.snapshot();
-        life.put(0, 60);
-        life.merge();
-        life.closeSnapshots();
-        life.put(1, 40);
+    static void withOpenSnapshots(ScriptedStore script) {
+        script.open();
+        script.put(0, 1700);
+        script.put(1, 1700);
+        script.snapshot();
+        script.put(0, 1700);
+        script.delete(1);
+        script.put(2, 1700);
+        script.merge();
+        script.snapshot();
+        script.put(0, 60);
+        script.merge();
+        script.closeSnapshots();
+        script.put(1, 40);
     }
 
     /** RESERVE is created, shrinks to make space, and grows again. */
-    static void onAFullDisk(ScriptedStore life) {
-        life.disk(FULL);
-        life.open();
-        life.fill(1200);
-        life.delete(0);
-        life.delete(1);
-        life.merge();
-        life.fill(900);
-        life.close();
-        life.open();
-        life.delete(2);
-        life.merge();
-        life.put(3, 200);
-        life.fill(900);
-        life.merge();
+    static void onAFullDisk(ScriptedStore script) {
+        script.disk(FULL);
+        script.open();
+        script.fill(1200);
+        script.delete(0);
+        script.delete(1);
+        script.merge();
+        script.fill(900);
+        script.close();
+        script.open();
+        script.delete(2);
+        script.merge();
+        script.put(3, 200);
+        script.fill(900);
+        script.merge();
     }
 }

@@ -21,9 +21,9 @@ final class OutcomeCache {
         if (before != null) {
             return before;
         }
-        RecoveryOutcome judged = RecoveryChecker.judge(left, content.now());
-        RecoveryOutcome same = different.putIfAbsent(judged, judged);
-        RecoveryOutcome outcome = same == null ? judged : same;
+        RecoveryOutcome checked = RecoveryChecker.checkOutcome(left, content.now());
+        RecoveryOutcome same = different.putIfAbsent(checked, checked);
+        RecoveryOutcome outcome = same == null ? checked : same;
         known.put(content, outcome);
         return outcome;
     }

@@ -77,7 +77,7 @@ final class Recording {
         History known = step.known().copy();
         known.recovered(outcome.contents());
         if (outcome.nextVersion() <= step.largestVersion()) {
-            throw new AssertionError("version " + outcome.nextVersion() + " was given out by recovery, and "
+            throw new AssertionError("version " + outcome.nextVersion() + " was issued after recovery, and "
                     + step.largestVersion() + " before the crash");
         }
         if (outcome.nextSegmentId() <= largestSegmentId[point]) {

@@ -61,15 +61,15 @@ final class RecoveryChecker {
     }
 
     /** Checks the disk left by a crash at time {@code now}, without modifying it. */
-    static RecoveryOutcome judge(SimulatedDirectory left, long now) {
+    static RecoveryOutcome checkOutcome(SimulatedDirectory left, long now) {
         try {
-            return new RecoveryChecker(left, now).judge();
+            return new RecoveryChecker(left, now).checkOutcome();
         } catch (IOException e) {
-            throw new AssertionError("a file that must be there cannot be read", e);
+            throw new AssertionError("a required file cannot be read", e);
         }
     }
 
-    private RecoveryOutcome judge() throws IOException {
+    private RecoveryOutcome checkOutcome() throws IOException {
         SimulatedDirectory directory = copyThatOpens();
         SimulatedDirectory crashed;
         Map<Integer, ModelValue> contents;
@@ -84,7 +84,7 @@ final class RecoveryChecker {
         assertEquals(List.of(), directory.leaks());
         SimulatedDirectory closed = copy(directory);
         checkSameFiles(closed, copy(crashed));
-        return workOn(closed, contents);
+        return checkUsable(closed, contents);
     }
 
     /** Recovery first gets the same capacity as the script. If it fails for lack of space, the retry gets more. */
@@ -120,7 +120,7 @@ final class RecoveryChecker {
         }
         SimulatedDirectory directory = copy(left);
         try (ReadOnlyStave reader = ReadOnlyEngine.open(directory, ScriptedStore.OPTIONS.clock(clock), true)) {
-            assertEquals(contents, StoreModel.contents(reader), "opened for reading before any recovery");
+            assertEquals(contents, StoreModel.contents(reader), "read-only open before recovery");
         }
         assertEquals(List.of(), directory.leaks());
     }
@@ -129,7 +129,7 @@ final class RecoveryChecker {
     private void recoverAgain(SimulatedDirectory crashed, Stave recovered, Map<Integer, ModelValue> contents) {
         try (Stave store = open(crashed)) {
             assertEquals(contents, StoreModel.contents(store), "after a crash right after recovery");
-            assertEquals(figures(recovered), figures(store), "after a crash right after recovery");
+            assertEquals(segmentStats(recovered), segmentStats(store), "after a crash right after recovery");
             checkClean(store);
         }
         assertEquals(List.of(), crashed.leaks());
@@ -159,7 +159,7 @@ final class RecoveryChecker {
             do {
                 assertEquals(contents, StoreModel.contents(store), "while the keydir is loading");
             } while (StoreInternals.loadNextHint(store));
-            assertEquals(figures(recovered), figures(store), "after a load in the background");
+            assertEquals(segmentStats(recovered), segmentStats(store), "after a load in the background");
         }
         assertEquals(List.of(), directory.leaks());
     }
@@ -173,25 +173,25 @@ final class RecoveryChecker {
         }
         try (Stave store = open(without)) {
             assertEquals(contents, StoreModel.contents(store), () -> "without " + names);
-            assertEquals(figures(recovered), figures(store), () -> "without " + names);
+            assertEquals(segmentStats(recovered), segmentStats(store), () -> "without " + names);
         }
         assertEquals(List.of(), without.leaks());
     }
 
     /** Returns per-segment statistics after a sweep, since a sweep may have run before the crash. */
-    private static List<String> figures(Stave store) {
+    private static List<String> segmentStats(Stave store) {
         store.planMerge();
-        List<String> figures = new ArrayList<>();
+        List<String> segmentStats = new ArrayList<>();
         for (SegmentStats segment : store.stats().segments()) {
-            figures.add(segment.fileName() + ": " + segment.length() + " bytes, live " + segment.liveBytes() + ", rest "
-                    + (segment.deadBytes() + segment.tombstoneBytes()));
+            segmentStats.add(segment.fileName() + ": " + segment.length() + " bytes, live " + segment.liveBytes()
+                    + ", rest " + (segment.deadBytes() + segment.tombstoneBytes()));
         }
-        return figures;
+        return segmentStats;
     }
 
     /** Another recovery changes only the MANIFEST, and files that depend on free space. */
     private void checkSameFiles(SimulatedDirectory once, SimulatedDirectory twice) throws IOException {
-        assertEquals(sameEachTime(once), sameEachTime(twice), "files after one recovery more");
+        assertEquals(sameEachTime(once), sameEachTime(twice), "files after a second recovery");
         for (String name : sameEachTime(once)) {
             if (!name.equals(ManifestFile.NAME)) {
                 assertTrue(Arrays.equals(once.content(name), twice.content(name)), name + " has changed");
@@ -211,7 +211,7 @@ final class RecoveryChecker {
      * Puts, deletes, merges and closes. Other keys must stay unchanged, deleted keys must not reappear, and expired
      * values must shadow older ones.
      */
-    private RecoveryOutcome workOn(SimulatedDirectory directory, Map<Integer, ModelValue> contents) {
+    private RecoveryOutcome checkUsable(SimulatedDirectory directory, Map<Integer, ModelValue> contents) {
         Map<Integer, ModelValue> expected = new TreeMap<>(contents);
         long version;
         long segmentId;
@@ -231,12 +231,12 @@ final class RecoveryChecker {
                 expected.remove(victim);
             }
             store.merge();
-            assertEquals(expected, StoreModel.contents(store), "after a merge of everything");
+            assertEquals(expected, StoreModel.contents(store), "after a full merge");
         }
         assertEquals(List.of(), directory.leaks());
         SimulatedDirectory merged = copy(directory);
         try (Stave store = open(merged)) {
-            assertEquals(expected, StoreModel.contents(store), "opened after a merge of everything");
+            assertEquals(expected, StoreModel.contents(store), "reopened after a full merge");
             expireAll(store, expected);
         }
         assertEquals(List.of(), merged.leaks());
@@ -258,7 +258,7 @@ final class RecoveryChecker {
         expected.values().removeIf(held -> held.expired(clock.millis()));
         assertEquals(expected, StoreModel.contents(store), "after everything has expired");
         store.merge();
-        assertEquals(expected, StoreModel.contents(store), "after a merge of what has expired");
+        assertEquals(expected, StoreModel.contents(store), "after merging the expired records");
     }
 
     /** Sets the clock back: each expired value may or may not reappear, but no older value may. */

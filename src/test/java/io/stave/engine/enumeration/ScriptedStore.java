@@ -67,11 +67,11 @@ final class ScriptedStore {
     private static final String STATS_FILE = "STATS.tmp";
 
     private final TestClock clock = new TestClock(BEGINNING);
-    private final StepLog notes = new StepLog(clock);
+    private final StepLog stepLog = new StepLog(clock);
     private final WriteGenerator changes;
     private final VisibilityObserver watch =
-            new VisibilityObserver(() -> StoreModel.contents(store()), this::leftByACrash);
-    private final UnaryOperator<StoreDirectory> disguise;
+            new VisibilityObserver(() -> StoreModel.contents(store()), this::crashContents);
+    private final UnaryOperator<StoreDirectory> wrapper;
     private final List<Snapshot> snapshots = new ArrayList<>();
 
     private SimulatedDirectory directory;
@@ -86,20 +86,20 @@ final class ScriptedStore {
      *
      * @param disguise wraps the disk that the store sees
      */
-    ScriptedStore(SimulatedDirectory image, long seed, UnaryOperator<StoreDirectory> disguise) {
+    ScriptedStore(SimulatedDirectory image, long seed, UnaryOperator<StoreDirectory> wrapper) {
         this.directory = image.keepHistory();
         this.changes = new WriteGenerator(clock, seed);
-        this.disguise = disguise;
+        this.wrapper = wrapper;
         this.process = newProcess();
     }
 
     private SimulatedProcess newProcess() {
-        SimulatedProcess created = new SimulatedProcess(disguise.apply(directory));
+        SimulatedProcess created = new SimulatedProcess(wrapper.apply(directory));
         created.refuse(STATS_FILE); // written periodically by a background thread
         return created;
     }
 
-    private Map<Integer, ModelValue> leftByACrash() {
+    private Map<Integer, ModelValue> crashContents() {
         SimulatedDirectory left = directory.afterCrash(CrashState.syncedOnly());
         try (Stave recovered = Engine.open(left, OPTIONS.clock(clock), true)) {
             return StoreModel.contents(recovered);
@@ -111,7 +111,7 @@ final class ScriptedStore {
     }
 
     private void begin(String what, List<Change> changes) {
-        notes.begin(directory.operations(), what, changes);
+        stepLog.begin(directory.operations(), what, changes);
     }
 
     // ---- the process
@@ -142,37 +142,37 @@ final class ScriptedStore {
 
     /** Loads the newest hint that is still pending. */
     void loadHint() {
-        does("load a hint", () -> assertTrue(StoreInternals.loadNextHint(store())));
+        runStep("load a hint", () -> assertTrue(StoreInternals.loadNextHint(store())));
     }
 
     /** Loads the remaining hints, and completes the recovery. */
     void finishLoad() {
-        does("finish the load", () -> StoreInternals.keydirLoad(store()).await());
+        runStep("finish the load", () -> StoreInternals.keydirLoad(store()).await());
     }
 
     private void open(boolean inline, long eagerKeys) {
         process = newProcess();
         process.holdHints(!inline);
         begin("open", List.of());
-        StoreDirectory seen = InterceptingDirectory.before(process, (what, file) -> watch.look());
+        StoreDirectory seen = InterceptingDirectory.before(process, (what, file) -> watch.observe());
         Stave opened = Engine.open(seen, options.clock(clock), inline, eagerKeys);
         StoreInternals.periodicSync(opened).neverIdle();
         store = opened;
         if (killed) {
-            notes.mustShow(StoreModel.contents(opened));
+            stepLog.assertContents(StoreModel.contents(opened));
             killed = false;
         }
-        notes.recovered(StoreModel.contents(opened));
-        notes.end();
+        stepLog.recovered(StoreModel.contents(opened));
+        stepLog.end();
     }
 
     void close() {
         begin("close", List.of());
         store().close();
         store = null;
-        notes.allDurable();
-        notes.end();
-        assertEquals(List.of(), directory.leaks(), "what a closed store has not given back");
+        stepLog.allDurable();
+        stepLog.end();
+        assertEquals(List.of(), directory.leaks(), "resources leaked by the closed store");
     }
 
     /** Kills the process. The disk keeps all writes, synced or not. */
@@ -192,7 +192,7 @@ final class ScriptedStore {
         SimulatedDirectory left = directory.crash(state);
         process.holdHints(false);
         abandon();
-        beginAnew(left);
+        restartRecording(left);
     }
 
     /** Starts a merge and simulates a power failure after the given number of operations. */
@@ -203,7 +203,7 @@ final class ScriptedStore {
     }
 
     /** Deletes or damages the hint of the oldest segment of the closed store. */
-    void spoilHint(boolean lost) throws IOException {
+    void corruptHint(boolean lost) throws IOException {
         SimulatedDirectory image = directory.afterCrash(CrashState.everything());
         String hint = image.list().stream()
                 .filter(name -> name.endsWith(".hint"))
@@ -212,24 +212,24 @@ final class ScriptedStore {
         if (lost) {
             image.delete(hint);
         } else {
-            spoil(image, hint);
+            corrupt(image, hint);
         }
 
-        beginAnew(image.afterCrash(CrashState.everything()));
+        restartRecording(image.afterCrash(CrashState.everything()));
     }
 
-    private static void spoil(SimulatedDirectory image, String name) throws IOException {
+    private static void corrupt(SimulatedDirectory image, String name) throws IOException {
         byte[] content = image.content(name);
         content[content.length / 2] ^= 1;
         image.damage(name, content);
     }
 
     /** Restarts the recording from this image; earlier steps were only setup. */
-    private void beginAnew(SimulatedDirectory image) {
+    private void restartRecording(SimulatedDirectory image) {
         try (Stave recovered = Engine.open(image.afterCrash(CrashState.everything()), OPTIONS.clock(clock), true)) {
-            notes.recovered(StoreModel.contents(recovered));
+            stepLog.recovered(StoreModel.contents(recovered));
         }
-        notes.forgetSteps();
+        stepLog.discardSteps();
         directory = image.keepHistory();
     }
 
@@ -241,14 +241,14 @@ final class ScriptedStore {
             // Expected.
         }
         store = null;
-        assertEquals(List.of(), directory.leaks(), "what a closed store has not given back");
+        assertEquals(List.of(), directory.leaks(), "resources leaked by the closed store");
     }
 
     /** Ends the script and kills the store if it is still open. */
     Recording end(Workload workload, long seed) throws IOException {
         begin("nothing", List.of());
-        notes.end();
-        Recording recording = new Recording(workload, seed, directory, notes.steps());
+        stepLog.end();
+        Recording recording = new Recording(workload, seed, directory, stepLog.steps());
         if (store != null) {
             kill();
         }
@@ -258,11 +258,11 @@ final class ScriptedStore {
     // ---- writes
 
     /** Sets the durability of subsequent writes. */
-    void promise(Durability promised) {
-        durability = promised;
+    void useDurability(Durability newDurability) {
+        durability = newDurability;
     }
 
-    private WriteOptions how() {
+    private WriteOptions writeOptions() {
         return WriteOptions.defaults().durability(durability);
     }
 
@@ -271,9 +271,9 @@ final class ScriptedStore {
         return changes.put(key, length, 0);
     }
 
-    /** As above, but expires after {@code life} milliseconds. */
-    Change expiring(int key, int length, int life) {
-        return changes.put(key, length, life);
+    /** As above, but expires after {@code ttl} milliseconds. */
+    Change expiring(int key, int length, int ttl) {
+        return changes.put(key, length, ttl);
     }
 
     /** Puts a value of about {@code length} bytes. */
@@ -281,25 +281,26 @@ final class ScriptedStore {
         put(key, length, 0);
     }
 
-    /** As above, but expires after {@code life} milliseconds. */
-    void put(int key, int length, int life) {
-        Change change = expiring(key, length, life);
-        WriteOptions how = change.expiry() == 0 ? how() : how().expiry(Instant.ofEpochMilli(change.expiry()));
-        writes("put " + WriteGenerator.show(change), List.of(change), () -> store().put(
+    /** As above, but expires after {@code ttl} milliseconds. */
+    void put(int key, int length, int ttl) {
+        Change change = expiring(key, length, ttl);
+        WriteOptions how =
+                change.expiry() == 0 ? writeOptions() : writeOptions().expiry(Instant.ofEpochMilli(change.expiry()));
+        runWrite("put " + WriteGenerator.show(change), List.of(change), () -> store().put(
                         Keys.key(key), WriteGenerator.value(change), how));
     }
 
     /** Uploads about {@code length} bytes in chunks, the last chunk first. */
     void upload(int key, int length) {
         Change change = change(key, length);
-        writes("upload " + WriteGenerator.show(change), List.of(change), () -> {
+        runWrite("upload " + WriteGenerator.show(change), List.of(change), () -> {
             ByteBuffer value = ByteBuffer.wrap(WriteGenerator.value(change));
             try (BlobUpload upload = store().beginUpload(Keys.key(key))) {
                 int most = upload.chunkLength();
                 for (int i = (value.remaining() - 1) / most; i >= 0; i--) {
                     upload.write(i, value.slice(i * most, Math.min(most, value.remaining() - i * most)));
                 }
-                return upload.commit(how());
+                return upload.commit(writeOptions());
             }
         });
     }
@@ -307,59 +308,61 @@ final class ScriptedStore {
     /** Deletes a key, which may be absent. */
     void delete(int key) {
         String what = "delete key " + key;
-        if (notes.version(key) == 0) {
-            refused(what, () -> store().delete(Keys.key(key), how()));
+        if (stepLog.version(key) == 0) {
+            refused(what, () -> store().delete(Keys.key(key), writeOptions()));
         } else {
-            writes(what, List.of(WriteGenerator.gone(key)), () -> store().delete(Keys.key(key), how()));
+            runWrite(what, List.of(WriteGenerator.gone(key)), () -> store().delete(Keys.key(key), writeOptions()));
         }
     }
 
     /** Puts on the condition of the key's current version, or of a wrong one. */
     void compareAndSet(int key, int length, boolean right) {
         Change change = change(key, length);
-        long version = notes.version(key);
+        long version = stepLog.version(key);
         String what = "compare and set " + WriteGenerator.show(change);
         if (right) {
-            writes(what, List.of(change), () -> store().compareAndSet(
-                            Keys.key(key), version, WriteGenerator.value(change), how()));
+            runWrite(what, List.of(change), () -> store().compareAndSet(
+                            Keys.key(key), version, WriteGenerator.value(change), writeOptions()));
         } else {
-            refused(what, () -> store().compareAndSet(Keys.key(key), version + 1, WriteGenerator.value(change), how()));
+            refused(what, () -> store().compareAndSet(
+                            Keys.key(key), version + 1, WriteGenerator.value(change), writeOptions()));
         }
     }
 
-    /** Makes an existing key expire in {@code life} milliseconds, or never if that is 0. */
-    void setExpiry(int key, int life) {
+    /** Makes an existing key expire in {@code ttl} milliseconds, or never if that is 0. */
+    void setExpiry(int key, int ttl) {
         byte[] value = Objects.requireNonNull(store().get(Keys.key(key)));
-        long expiry = life == 0 ? 0 : clock.millis() + life;
+        long expiry = ttl == 0 ? 0 : clock.millis() + ttl;
         Change change = new Change(key, value, expiry);
-        Instant when = life == 0 ? null : Instant.ofEpochMilli(expiry);
-        writes("set the expiry of " + WriteGenerator.show(change), List.of(change), () -> store().setExpiry(
-                        Keys.key(key), when, how()));
+        Instant when = ttl == 0 ? null : Instant.ofEpochMilli(expiry);
+        runWrite("set the expiry of " + WriteGenerator.show(change), List.of(change), () -> store().setExpiry(
+                        Keys.key(key), when, writeOptions()));
     }
 
     void batch(Change... changes) {
         List<Change> all = Arrays.asList(changes);
-        writes("batch of " + all.size(), all, () -> store().apply(WriteGenerator.batch(all), how())
+        runWrite("batch of " + all.size(), all, () -> store().apply(WriteGenerator.batch(all), writeOptions())
                 .firstVersion());
     }
 
     /** Applies a batch whose condition fails. */
-    void refusedBatch(Change... changes) {
+    void batchWithFailedCondition(Change... changes) {
         List<Change> all = Arrays.asList(changes);
         Batch batch = WriteGenerator.batch(all).require(Keys.key(all.get(0).key()), Long.MAX_VALUE);
-        refused("refused batch of " + all.size(), () -> store().apply(batch, how())
+        refused("refused batch of " + all.size(), () -> store().apply(batch, writeOptions())
                 .firstVersion());
     }
 
     /** Fails a put's append after {@code bytes} bytes. The store keeps running. */
-    void putThatBreaksOff(int key, int length, int bytes) {
+    void putWithFailedAppend(int key, int length, int bytes) {
         Change change = change(key, length);
         begin("put that fails, " + WriteGenerator.show(change), List.of(change));
         directory.failAt(1, Fault.shortWrite(bytes));
-        assertThrows(StoreIOException.class, () -> store().put(Keys.key(key), WriteGenerator.value(change), how()));
+        assertThrows(
+                StoreIOException.class, () -> store().put(Keys.key(key), WriteGenerator.value(change), writeOptions()));
         directory.heal();
-        notes.failed(List.of(change));
-        notes.end();
+        stepLog.failed(List.of(change));
+        stepLog.end();
     }
 
     /** Sets the disk's capacity. */
@@ -379,89 +382,89 @@ final class ScriptedStore {
         Change change = change(key, length);
         begin("put if there is room, " + WriteGenerator.show(change), List.of(change));
         try {
-            notes.applied(List.of(change), store().put(Keys.key(key), WriteGenerator.value(change), how()));
-            notes.allDurable();
+            stepLog.applied(List.of(change), store().put(Keys.key(key), WriteGenerator.value(change), writeOptions()));
+            stepLog.allDurable();
             return true;
         } catch (StoreFullException e) {
-            notes.failed(List.of(change));
+            stepLog.failed(List.of(change));
             return false;
         } finally {
-            notes.end();
+            stepLog.end();
         }
     }
 
-    private void writes(String what, List<Change> changes, LongSupplier call) {
+    private void runWrite(String what, List<Change> changes, LongSupplier call) {
         begin(what, changes);
-        if (durability.isSync() && notes.allIsDurable()) {
+        if (durability.isSync() && stepLog.allIsDurable()) {
             watch.begin();
         }
-        notes.applied(changes, call.getAsLong());
+        stepLog.applied(changes, call.getAsLong());
         watch.end();
         if (durability.isSync()) {
-            notes.allDurable();
+            stepLog.allDurable();
         }
-        notes.end();
+        stepLog.end();
     }
 
     private void refused(String what, LongSupplier call) {
         begin(what, List.of());
         assertEquals(Stave.NO_VERSION, call.getAsLong());
-        notes.end();
+        stepLog.end();
     }
 
     void sync() {
         begin("sync", List.of());
         store().sync();
-        notes.allDurable();
-        notes.end();
+        stepLog.allDurable();
+        stepLog.end();
     }
 
     /** Simulates an idle period, after which readers must see all writes. */
     void idle() {
         begin("idle", List.of());
         StoreInternals.periodicSync(store()).mark();
-        notes.allDurable();
-        notes.end();
+        stepLog.allDurable();
+        stepLog.end();
     }
 
     // ---- other operations
 
     void advance(int millis) {
         clock.advance(millis);
-        notes.clockWentOn();
+        stepLog.clockAdvanced();
     }
 
     /** Removes expired keys from the keydir. */
     void sweep() {
-        does("sweep", () -> store().planMerge());
+        runStep("sweep", () -> store().planMerge());
     }
 
     /** Merges the segments that the store selects. */
     void merge() {
-        does("merge", () -> store().merge());
+        runStep("merge", () -> store().merge());
     }
 
     void merge(Long... segmentIds) {
-        does("merge " + Arrays.toString(segmentIds), () -> store().merge(List.of(segmentIds)));
+        runStep("merge " + Arrays.toString(segmentIds), () -> store().merge(List.of(segmentIds)));
     }
 
     /** Opens a snapshot, which retains the files it sees. */
     void snapshot() {
-        does("snapshot", () -> snapshots.add(store().snapshot()));
+        runStep("snapshot", () -> snapshots.add(store().snapshot()));
     }
 
     void closeSnapshots() {
-        does("close snapshots", () -> {
+        runStep("close snapshots", () -> {
             snapshots.forEach(Snapshot::close);
             snapshots.clear();
         });
     }
 
-    private void does(String what, Runnable deed) {
+    private void runStep(String what, Runnable action) {
         begin(what, List.of());
-        deed.run();
-        notes.mustShow(StoreModel.contents(store()));
-        notes.end();
+        action.run();
+        stepLog.assertContents(StoreModel.contents(store()));
+        stepLog.end();
     }
 
     /** Skips to just below the version ceiling. */

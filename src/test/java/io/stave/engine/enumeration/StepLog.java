@@ -38,7 +38,7 @@ final class StepLog {
         long shown = now;
         known = history.copy(() -> shown);
         if (!changes.isEmpty()) {
-            known.unanswered(changes);
+            known.unacknowledged(changes);
         }
     }
 
@@ -55,7 +55,7 @@ final class StepLog {
 
     /** Records failed writes. They are invisible, but a crash before the next fsync may expose them. */
     void failed(List<Change> changes) {
-        history.unanswered(changes);
+        history.unacknowledged(changes);
     }
 
     /** Records that everything so far is durable. */
@@ -69,8 +69,8 @@ final class StepLog {
         found.values().forEach(held -> largestVersion = Math.max(largestVersion, held.version()));
     }
 
-    void clockWentOn() {
-        history.clockWentOn();
+    void clockAdvanced() {
+        history.clockAdvanced();
     }
 
     boolean allIsDurable() {
@@ -78,7 +78,7 @@ final class StepLog {
     }
 
     /** Asserts that the running store's contents match the history. */
-    void mustShow(Map<Integer, ModelValue> found) {
+    void assertContents(Map<Integer, ModelValue> found) {
         assertEquals(history.now(), found);
     }
 
@@ -88,7 +88,7 @@ final class StepLog {
     }
 
     /** Discards the steps so far, which were only setup. */
-    void forgetSteps() {
+    void discardSteps() {
         steps.clear();
     }
 

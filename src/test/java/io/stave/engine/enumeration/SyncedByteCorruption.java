@@ -93,12 +93,12 @@ record SyncedByteCorruption(String file, int offset) {
     }
 
     /** Asserts that opening the corrupted directory fails. */
-    static void judge(SimulatedDirectory damaged, long now) {
+    static void checkOutcome(SimulatedDirectory damaged, long now) {
         assertThrows(
                 CorruptionException.class,
                 () -> Engine.open(damaged, ScriptedStore.OPTIONS.clock(new TestClock(now)), true));
         for (Operation operation : damaged.log()) {
-            assertTrue(LOCK_FILES.contains(operation.name()), () -> "done to a store that is refused: " + operation);
+            assertTrue(LOCK_FILES.contains(operation.name()), () -> "a failed open modified the store: " + operation);
         }
     }
 

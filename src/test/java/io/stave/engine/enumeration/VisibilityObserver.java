@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class VisibilityObserver {
 
     private final Supplier<Map<Integer, ModelValue>> visible;
-    private final Supplier<Map<Integer, ModelValue>> leftByACrash;
+    private final Supplier<Map<Integer, ModelValue>> crashContents;
 
     /** The writing thread; operations of other threads are ignored. */
     private @Nullable Thread watched;
@@ -25,9 +25,9 @@ final class VisibilityObserver {
      * @param visible the store's visible contents
      * @param leftByACrash its contents if all unsynced data were lost
      */
-    VisibilityObserver(Supplier<Map<Integer, ModelValue>> visible, Supplier<Map<Integer, ModelValue>> leftByACrash) {
+    VisibilityObserver(Supplier<Map<Integer, ModelValue>> visible, Supplier<Map<Integer, ModelValue>> crashContents) {
         this.visible = visible;
-        this.leftByACrash = leftByACrash;
+        this.crashContents = crashContents;
     }
 
     /** Called before a synced write, when all earlier writes are durable. */
@@ -37,12 +37,12 @@ final class VisibilityObserver {
     }
 
     /** Called before each disk modification; always returns true. */
-    boolean look() {
+    boolean observe() {
         if (Thread.currentThread() == watched) {
             try {
                 Map<Integer, ModelValue> seen = visible.get();
                 if (!seen.equals(before)) {
-                    assertEquals(leftByACrash.get(), seen);
+                    assertEquals(crashContents.get(), seen);
                 }
             } catch (RuntimeException | Error e) {
                 seenTooEarly = e; // not thrown here: the store would treat it as a disk failure
@@ -55,7 +55,7 @@ final class VisibilityObserver {
     void end() {
         watched = null;
         if (seenTooEarly != null) {
-            throw new AssertionError("seen before it was durable", seenTooEarly);
+            throw new AssertionError("a write was visible before it was durable", seenTooEarly);
         }
     }
 }

@@ -15,18 +15,18 @@ enum Workload {
     /** The only workload that generates a new store id each time, since it starts with an empty directory. */
     CREATE(WriteScripts::create),
     PUT(WriteScripts::put),
-    UNFORCED(WriteScripts::unforced),
+    UNSYNCED(WriteScripts::unsynced),
     IDLE(WriteScripts::idle),
     CONDITIONS(WriteScripts::conditions),
     EXPIRY(WriteScripts::expiry),
-    BROKEN_OFF(WriteScripts::brokenOff),
+    FAILED_APPEND(WriteScripts::failedAppend),
     VERSIONS(WriteScripts::versions),
     BATCH(BatchScripts::small),
-    BATCH_OF_ITS_OWN(BatchScripts::ofTheirOwn),
-    BATCH_UNFORCED(BatchScripts::unforced),
+    BATCH_OVERSIZED(BatchScripts::oversized),
+    BATCH_UNSYNCED(BatchScripts::unsynced),
     BATCH_MERGED(BatchScripts::merged),
     ROLL(SegmentScripts::roll),
-    ROLL_UNFORCED(SegmentScripts::rollUnforced),
+    ROLL_UNSYNCED(SegmentScripts::rollUnsynced),
     UNSEALED(SegmentScripts::unsealed),
     CLOSE_AND_OPEN(SegmentScripts::closeAndOpen),
     SEGMENT_IDS(SegmentScripts::segmentIds),
@@ -35,22 +35,22 @@ enum Workload {
     MERGE_PARTIAL(MergeScripts::partial),
     MERGE_TOMBSTONES(MergeScripts::tombstones),
     MERGE_EXPIRED(MergeScripts::expired),
-    MERGE_BESIDE_UNFORCED(MergeScripts::besideUnforced),
-    MERGE_BESIDE_SNAPSHOTS(MergeScripts::besideSnapshots),
+    MERGE_WITH_UNSYNCED_WRITES(MergeScripts::withUnsyncedWrites),
+    MERGE_WITH_SNAPSHOTS(MergeScripts::withOpenSnapshots),
     FULL_DISK(MergeScripts::onAFullDisk),
     RECOVER_TORN(RecoveryScripts::tornTail),
-    RECOVER_HEADER_ONLY(RecoveryScripts::nothingBehindTheHeader),
-    RECOVER_CUT_IN_FRONT(RecoveryScripts::cutInFrontOfOthers),
-    RECOVER_UNSEALED(RecoveryScripts::wholeAndUnsealed),
+    RECOVER_HEADER_ONLY(RecoveryScripts::headerOnly),
+    RECOVER_TORN_EARLIER_SEGMENT(RecoveryScripts::tornEarlierSegment),
+    RECOVER_UNSEALED(RecoveryScripts::intactUnsealed),
     RECOVER_STRAYS(RecoveryScripts::orphans),
     RECOVER_LOST_HINT(RecoveryScripts::lostHint),
-    RECOVER_SPOILT_HINT(RecoveryScripts::spoiltHint),
+    RECOVER_CORRUPT_HINT(RecoveryScripts::corruptedHint),
     RECOVER_WRITES_WHILE_LOADING(RecoveryScripts::writesWhileLoading),
     RECOVER_STOPPED_WHILE_LOADING(RecoveryScripts::stoppedWhileLoading),
     RECOVER_KILLED(RecoveryScripts::killed),
     RECOVER_KILLED_UNSEALED(RecoveryScripts::killedUnsealed),
     BLOB(BlobScripts::written),
-    BLOB_UNFORCED(BlobScripts::unforced),
+    BLOB_UNSYNCED(BlobScripts::unsynced),
     BLOB_UPLOADED(BlobScripts::uploaded),
     BLOB_MERGED(BlobScripts::merged),
     COMPRESSED(MergeScripts::compressed),
@@ -68,11 +68,11 @@ enum Workload {
     }
 
     /** As above, on a wrapped disk. */
-    Recording record(long seed, UnaryOperator<StoreDirectory> disguise) {
+    Recording record(long seed, UnaryOperator<StoreDirectory> wrapper) {
         try {
-            ScriptedStore life = new ScriptedStore(image(seed), seed * values().length + ordinal(), disguise);
-            script.run(life);
-            return life.end(this, seed);
+            ScriptedStore store = new ScriptedStore(image(seed), seed * values().length + ordinal(), wrapper);
+            script.run(store);
+            return store.end(this, seed);
         } catch (IOException | RuntimeException | AssertionError e) {
             throw new AssertionError("workload " + this + ", seed " + seed + ", fails without a crash: " + e, e);
         }

@@ -27,16 +27,16 @@ final class WriteGenerator {
     }
 
     /**
-     * Returns a put of {@code length} bytes, give or take an eighth, that expires after {@code life} milliseconds, or
+     * Returns a put of {@code length} bytes, give or take an eighth, that expires after {@code ttl} milliseconds, or
      * never if that is 0.
      */
-    Change put(int key, int length, int life) {
+    Change put(int key, int length, int ttl) {
         if (key == ScriptedStore.FRESH) {
-            throw new IllegalArgumentException("key " + key + " is the judge's");
+            throw new IllegalArgumentException("key " + key + " is reserved for RecoveryChecker");
         }
         int about = length < SHORT ? length : length - length / 8 + random.nextInt(length / 4 + 1);
         byte[] value = compressible ? Keys.text(++made, about) : Keys.value(++made, about);
-        return new Change(key, value, life == 0 ? 0 : clock.millis() + life);
+        return new Change(key, value, ttl == 0 ? 0 : clock.millis() + ttl);
     }
 
     /** Makes all later values compressible. */

@@ -245,7 +245,7 @@ class JfrEventsTest {
                             "snapshot",
                             "delete"),
                     all.stream().map(event -> event.getString("operation")).toList());
-            assertNotNull(all.get(0).getStackTrace(), "it says who called");
+            assertNotNull(all.get(0).getStackTrace(), "the event has the caller's stack trace");
             store.put(key, key);
             assertEquals(List.of(), record("io.stave.SlowOperation", Duration.ofHours(1), work));
         }
@@ -356,7 +356,7 @@ class JfrEventsTest {
             if (JfrEvents.beginOperation() != null
                     || JfrEvents.beginForce(i) != null
                     || JfrEvents.beginRoll() != null) {
-                throw new AssertionError("nobody records");
+                throw new AssertionError("no recording is active");
             }
         }
         long allocated = threads.getThreadAllocatedBytes(id) - before - asking;

@@ -55,7 +55,7 @@ final class FaultReaders {
     }
 
     /** Records the store's current contents. */
-    void showsMoment(Map<Integer, ModelValue> contents) {
+    void recordState(Map<Integer, ModelValue> contents) {
         states.add(contents);
     }
 
@@ -82,10 +82,10 @@ final class FaultReaders {
                     if (more) {
                         Entry entry = cursor.next();
                         ModelValue before = found.put(number(entry.key()), held(entry));
-                        assertEquals(null, before, "shown twice");
+                        assertEquals(null, before, "returned twice");
                     }
                 } catch (StoreIOException e) {
-                    assertTrue(directory.failures() > 0, () -> "failed by itself: " + e);
+                    assertTrue(directory.failures() > 0, () -> "failed without an injected fault: " + e);
                     if (++failures == MAX_FAILURES) {
                         return;
                     }
@@ -110,7 +110,7 @@ final class FaultReaders {
             reader = now;
             shown = contents(now);
         });
-        assertTrue(!opened || states.contains(shown), () -> "the reader shows " + shown);
+        assertTrue(!opened || states.contains(shown), () -> "the read-only store contains " + shown);
     }
 
     /** A refresh must advance the reader or, if it fails, leave it unchanged. */
@@ -122,7 +122,7 @@ final class FaultReaders {
         boolean refreshed = attempt.test(open::refresh);
         Map<Integer, ModelValue> now = contents(open);
         if (refreshed) {
-            assertTrue(states.lastIndexOf(now) >= states.indexOf(shown), () -> "the reader shows " + now);
+            assertTrue(states.lastIndexOf(now) >= states.indexOf(shown), () -> "the read-only store contains " + now);
             shown = now;
         } else {
             assertEquals(shown, now);

@@ -52,10 +52,10 @@ final class FaultRun {
     private final SimulatedDirectory directory;
     private final TestClock clock;
     private final History history;
-    private final FaultScenario deed;
+    private final FaultScenario scenario;
     private final int k;
     private final Fault fault;
-    private final boolean everAfter;
+    private final boolean permanently;
     private final FaultReaders readers;
     private Durability durability = Durability.SYNC;
     private @Nullable Stave store;
@@ -67,40 +67,40 @@ final class FaultRun {
     /** Whether a call has reported that the store stopped. */
     private boolean stopped;
 
-    FaultRun(FaultImage image, FaultScenario deed, int k, Fault fault, boolean everAfter) {
+    FaultRun(FaultImage image, FaultScenario scenario, int k, Fault fault, boolean permanently) {
         this.directory = image.files().afterCrash(CrashState.everything());
         this.clock = new TestClock(image.now());
         this.history = image.history(clock);
-        this.deed = deed;
-        this.tight = deed.image() == FaultImage.Kind.FULL;
+        this.scenario = scenario;
+        this.tight = scenario.image() == FaultImage.Kind.FULL;
         this.k = k;
         this.fault = fault;
-        this.everAfter = everAfter;
+        this.permanently = permanently;
         this.readers = new FaultReaders(directory, clock, this::attempt);
     }
 
     /** Returns how many operations failed. */
     long run() {
-        if (deed.failsInOpen()) {
+        if (scenario.failsInOpen()) {
             failLater();
         }
         try {
             store = Engine.open(directory, FaultImage.OPTIONS.clock(clock), true);
         } catch (StaveException e) {
-            assertTrue(directory.failures() > 0, () -> "opening failed by itself: " + e);
+            assertTrue(directory.failures() > 0, () -> "open failed without an injected fault: " + e);
         }
         if (store != null) {
-            shows();
-            if (!deed.failsInOpen()) {
+            assertContents();
+            if (!scenario.failsInOpen()) {
                 failLater();
             }
-            deed.on(this);
+            scenario.on(this);
             recovers(CrashState.syncedOnly());
             recovers(CrashState.everything());
             recovers(CrashState.random(k));
         }
         if (store != null) {
-            goesOnOrRefuses();
+            assertAcceptsWritesOrIsStopped();
             readers.close();
             recovers(CrashState.random(k));
             attempt(open()::close);
@@ -111,7 +111,7 @@ final class FaultRun {
     }
 
     private void failLater() {
-        if (everAfter) {
+        if (permanently) {
             directory.failFrom(k, fault);
         } else {
             directory.failAt(k, fault);
@@ -124,7 +124,7 @@ final class FaultRun {
             action.run();
             return true;
         } catch (StaveException e) {
-            assertTrue(directory.failures() > 0 || isFull(e), () -> "failed by itself: " + e);
+            assertTrue(directory.failures() > 0 || isFull(e), () -> "failed without an injected fault: " + e);
             stopped |= e instanceof StoreFailedException;
             return false;
         }
@@ -141,11 +141,11 @@ final class FaultRun {
     // ---- writes
 
     /** Sets the durability of subsequent writes. */
-    void promise(Durability promised) {
-        durability = promised;
+    void useDurability(Durability newDurability) {
+        durability = newDurability;
     }
 
-    private WriteOptions how() {
+    private WriteOptions writeOptions() {
         return WriteOptions.defaults().durability(durability);
     }
 
@@ -153,40 +153,40 @@ final class FaultRun {
         return Keys.value(++written, length);
     }
 
-    private boolean writes(List<Change> changes, LongSupplier call) {
+    private boolean tryWrite(List<Change> changes, LongSupplier call) {
         boolean applied = attempt(() -> history.applied(changes, call.getAsLong()));
         if (!applied) {
-            history.unanswered(changes);
+            history.unacknowledged(changes);
         } else if (durability.isSync()) {
             history.acknowledgedIsDurable();
         }
-        shows();
+        assertContents();
         return applied;
     }
 
     boolean put(int key, int length) {
         byte[] value = nextValue(length);
-        return writes(List.of(new Change(key, value)), () -> open().put(Keys.key(key), value, how()));
+        return tryWrite(List.of(new Change(key, value)), () -> open().put(Keys.key(key), value, writeOptions()));
     }
 
-    /** Puts a value that expires after {@code life} milliseconds. */
-    void put(int key, int length, int life) {
+    /** Puts a value that expires after {@code ttl} milliseconds. */
+    void put(int key, int length, int ttl) {
         byte[] value = nextValue(length);
-        long expiry = clock.millis() + life;
-        WriteOptions how = how().expiry(Instant.ofEpochMilli(expiry));
-        writes(List.of(new Change(key, value, expiry)), () -> open().put(Keys.key(key), value, how));
+        long expiry = clock.millis() + ttl;
+        WriteOptions how = writeOptions().expiry(Instant.ofEpochMilli(expiry));
+        tryWrite(List.of(new Change(key, value, expiry)), () -> open().put(Keys.key(key), value, how));
     }
 
     /** Uploads a value in chunks. */
     void upload(int key, int length) {
         byte[] value = nextValue(length);
-        boolean unused = writes(List.of(new Change(key, value)), () -> {
+        boolean unused = tryWrite(List.of(new Change(key, value)), () -> {
             try (BlobUpload upload = open().beginUpload(Keys.key(key))) {
                 int most = upload.chunkLength();
                 for (int i = 0; i * most < length; i++) {
                     upload.write(i, ByteBuffer.wrap(value, i * most, Math.min(most, length - i * most)));
                 }
-                return upload.commit(how());
+                return upload.commit(writeOptions());
             }
         });
     }
@@ -194,8 +194,9 @@ final class FaultRun {
     /** A full disk alone must not prevent a delete. */
     void delete(int key) {
         if (history.version(key) != 0) {
-            boolean deleted = writes(List.of(new Change(key, null)), () -> open().delete(Keys.key(key), how()));
-            assertTrue(deleted || directory.failures() > 0, "a delete was refused by a full disk");
+            boolean deleted =
+                    tryWrite(List.of(new Change(key, null)), () -> open().delete(Keys.key(key), writeOptions()));
+            assertTrue(deleted || directory.failures() > 0, "a delete was rejected on a full disk");
         }
     }
 
@@ -203,21 +204,23 @@ final class FaultRun {
         byte[] value = nextValue(length);
         long version = history.version(key);
         if (right) {
-            writes(List.of(new Change(key, value)), () -> open().compareAndSet(Keys.key(key), version, value, how()));
+            tryWrite(List.of(new Change(key, value)), () -> open().compareAndSet(
+                            Keys.key(key), version, value, writeOptions()));
         } else {
-            attempt(() ->
-                    assertEquals(Stave.NO_VERSION, open().compareAndSet(Keys.key(key), version + 1, value, how())));
-            shows();
+            attempt(() -> assertEquals(
+                    Stave.NO_VERSION, open().compareAndSet(Keys.key(key), version + 1, value, writeOptions())));
+            assertContents();
         }
     }
 
-    /** Makes the key expire in {@code life} milliseconds, or never if that is 0. */
-    void setExpiry(int key, int life) {
+    /** Makes the key expire in {@code ttl} milliseconds, or never if that is 0. */
+    void setExpiry(int key, int ttl) {
         ModelValue held = history.now().get(key);
         if (held != null) {
-            long expiry = life == 0 ? 0 : clock.millis() + life;
-            Instant when = life == 0 ? null : Instant.ofEpochMilli(expiry);
-            writes(List.of(new Change(key, held.value(), expiry)), () -> open().setExpiry(Keys.key(key), when, how()));
+            long expiry = ttl == 0 ? 0 : clock.millis() + ttl;
+            Instant when = ttl == 0 ? null : Instant.ofEpochMilli(expiry);
+            tryWrite(List.of(new Change(key, held.value(), expiry)), () -> open().setExpiry(
+                            Keys.key(key), when, writeOptions()));
         }
     }
 
@@ -238,7 +241,7 @@ final class FaultRun {
                 batch.put(Keys.key(change.key()), value);
             }
         });
-        writes(changes, () -> open().apply(batch, how()).firstVersion());
+        tryWrite(changes, () -> open().apply(batch, writeOptions()).firstVersion());
     }
 
     void sync() {
@@ -267,24 +270,24 @@ final class FaultRun {
 
     /** Simulates another process filling the disk. */
     void nothingIsLeft() {
-        directory.takeWhatIsFree();
+        directory.fillDisk();
     }
 
     // ---- other operations
 
     void advance(int millis) {
         clock.advance(millis);
-        history.clockWentOn();
+        history.clockAdvanced();
     }
 
     void sweep() {
         attempt(() -> open().planMerge());
-        shows();
+        assertContents();
     }
 
     void merge() {
         attempt(() -> open().merge());
-        shows();
+        assertContents();
     }
 
     /** Merges the oldest segments. */
@@ -294,7 +297,7 @@ final class FaultRun {
                 .limit(count)
                 .toList();
         attempt(() -> open().merge(oldest));
-        shows();
+        assertContents();
     }
 
     void snapshot() {
@@ -335,11 +338,11 @@ final class FaultRun {
     // ---- invariants
 
     /** Asserts that acknowledged writes are readable and failed ones are not. */
-    private void shows() {
+    private void assertContents() {
         Map<Integer, ModelValue> contents = contents();
         if (contents != null) {
             assertEquals(history.now(), contents);
-            readers.showsMoment(history.now());
+            readers.recordState(history.now());
         }
     }
 
@@ -348,15 +351,15 @@ final class FaultRun {
         try {
             return StoreModel.contents(open());
         } catch (StoreIOException e) {
-            if (!deed.writesBlobs() || directory.failures() == 0) {
+            if (!scenario.writesBlobs() || directory.failures() == 0) {
                 throw e;
             }
-            return everAfter ? null : StoreModel.contents(open());
+            return permanently ? null : StoreModel.contents(open());
         }
     }
 
     /** Once the faults end, the store must accept writes again, or report that it has stopped. */
-    private void goesOnOrRefuses() {
+    private void assertAcceptsWritesOrIsStopped() {
         directory.heal();
         directory.capacity(AMPLE_CAPACITY);
         durability = Durability.SYNC;
@@ -365,16 +368,16 @@ final class FaultRun {
             history.applied(6, value, open().put(Keys.key(6), value));
             history.allDurable();
         } catch (StoreFailedException e) {
-            assertTrue(directory.failures() > 0, () -> "failed by itself: " + e);
+            assertTrue(directory.failures() > 0, () -> "failed without an injected fault: " + e);
             assertThrows(StoreFailedException.class, () -> open().delete(Keys.key(6)));
             assertThrows(StoreFailedException.class, () -> open().merge());
             assertThrows(StoreFailedException.class, open()::sync);
         }
-        shows();
+        assertContents();
     }
 
     /** Recovery first gets the same capacity as the store. If it fails for lack of space, the retry gets more. */
-    private SimulatedDirectory leftAndOpens(CrashState state) {
+    private SimulatedDirectory crashStateThatOpens(CrashState state) {
         SimulatedDirectory first = directory.afterCrash(state);
         if (!tight) {
             return first;
@@ -391,7 +394,7 @@ final class FaultRun {
     }
 
     private void recovers(CrashState state) {
-        SimulatedDirectory after = leftAndOpens(state);
+        SimulatedDirectory after = crashStateThatOpens(state);
         History known = history.copy();
         try (Stave recovered = Engine.open(after, FaultImage.OPTIONS.clock(clock), true)) {
             known.recovered(StoreModel.contents(recovered));
@@ -401,7 +404,7 @@ final class FaultRun {
             recovered.merge();
             assertEquals(known.now(), StoreModel.contents(recovered));
         } catch (StaveException e) {
-            throw new AssertionError("after a crash that leaves " + state, e);
+            throw new AssertionError("after a crash with state " + state, e);
         }
         assertEquals(List.of(), after.leaks());
     }

@@ -22,16 +22,16 @@ enum FaultScenario {
         run.put(4, 263_000);
         run.put(4, 264_000);
     }),
-    PUT_UNFORCED(Kind.CLOSED, run -> {
-        run.promise(Durability.OS);
+    PUT_UNSYNCED(Kind.CLOSED, run -> {
+        run.useDurability(Durability.OS);
         run.put(1, 100);
         run.delete(2);
         run.put(1, 2500);
         run.put(3, 2500);
         run.sync();
-        run.promise(Durability.interval(Duration.ofHours(1)));
+        run.useDurability(Durability.interval(Duration.ofHours(1)));
         run.put(3, 50);
-        run.promise(Durability.SYNC);
+        run.useDurability(Durability.SYNC);
         run.put(4, 50);
     }),
     CONDITIONS(Kind.CLOSED, run -> {
@@ -45,7 +45,7 @@ enum FaultScenario {
         run.batch(0);
         run.put(1, 200);
     }),
-    BATCH_OF_ITS_OWN(Kind.CLOSED, run -> {
+    BATCH_OVERSIZED(Kind.CLOSED, run -> {
         run.batch(60_000);
         run.batch(50);
     }),
@@ -103,7 +103,7 @@ enum FaultScenario {
         run.fill(900);
     }),
     /** Another process fills the disk, so a MANIFEST fits only after RESERVE releases space. */
-    DISK_TAKEN(Kind.FULL, run -> {
+    DISK_FILLED_EXTERNALLY(Kind.FULL, run -> {
         run.nothingIsLeft();
         run.skipSegmentIds();
         run.delete(3);
@@ -140,9 +140,9 @@ enum FaultScenario {
         run.put(1, 270_000);
         run.delete(1);
     }),
-    BLOB_UNFORCED(Kind.CLOSED, run -> {
+    BLOB_UNSYNCED(Kind.CLOSED, run -> {
         run.put(4, 270_000);
-        run.promise(Durability.OS);
+        run.useDurability(Durability.OS);
         run.put(1, 100);
         run.put(4, 100);
         run.sync();
@@ -158,7 +158,7 @@ enum FaultScenario {
     }),
     CLOSE(Kind.CLOSED, run -> {
         run.put(5, 77);
-        run.promise(Durability.OS);
+        run.useDurability(Durability.OS);
         run.put(6, 77);
         run.delete(1);
         run.close();
@@ -167,18 +167,18 @@ enum FaultScenario {
 
     private final Kind image;
     private final boolean inOpen;
-    private final Consumer<FaultRun> deed;
+    private final Consumer<FaultRun> action;
 
     FaultScenario(Kind image) {
         this.image = image;
         this.inOpen = true;
-        this.deed = run -> {};
+        this.action = run -> {};
     }
 
-    FaultScenario(Kind image, Consumer<FaultRun> deed) {
+    FaultScenario(Kind image, Consumer<FaultRun> action) {
         this.image = image;
         this.inOpen = false;
-        this.deed = deed;
+        this.action = action;
     }
 
     /** Returns the initial disk image. */
@@ -201,6 +201,6 @@ enum FaultScenario {
     }
 
     void on(FaultRun run) {
-        deed.accept(run);
+        action.accept(run);
     }
 }

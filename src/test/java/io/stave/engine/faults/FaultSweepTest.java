@@ -29,7 +29,7 @@ class FaultSweepTest {
     private static long operations;
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -40,14 +40,14 @@ class FaultSweepTest {
 
     static List<Arguments> sweeps() {
         List<Arguments> sweeps = new ArrayList<>();
-        for (FaultScenario deed : FaultScenario.values()) {
+        for (FaultScenario action : FaultScenario.values()) {
             for (Fault fault : List.of(Fault.EIO, Fault.EIO_LATE, Fault.ENOSPC, Fault.SHORT_WRITE)) {
-                if (deed.onlyReads() && fault != Fault.EIO) {
+                if (action.onlyReads() && fault != Fault.EIO) {
                     continue;
                 }
-                sweeps.add(Arguments.of(deed, fault, false));
+                sweeps.add(Arguments.of(action, fault, false));
                 if (fault != Fault.EIO_LATE) {
-                    sweeps.add(Arguments.of(deed, fault, true));
+                    sweeps.add(Arguments.of(action, fault, true));
                 }
             }
         }
@@ -56,20 +56,20 @@ class FaultSweepTest {
 
     @ParameterizedTest(name = "{0}, {1}, ever after: {2}")
     @MethodSource("sweeps")
-    void storeSurvivesFailureOfAnyFileOperation(Object deed, Fault fault, boolean everAfter) throws IOException {
-        FaultScenario does = (FaultScenario) deed;
+    void storeSurvivesFailureOfAnyFileOperation(Object action, Fault fault, boolean permanently) throws IOException {
+        FaultScenario does = (FaultScenario) action;
         FaultImage image = FaultImage.of(does.image());
         long failures;
         int k = 1;
         do {
             try {
-                failures = new FaultRun(image, does, k, fault, everAfter).run();
+                failures = new FaultRun(image, does, k, fault, permanently).run();
             } catch (AssertionError | RuntimeException e) {
-                throw new AssertionError(fault + " at operation " + k + (everAfter ? " and ever after" : ""), e);
+                throw new AssertionError(fault + " at operation " + k + (permanently ? " and all later ones" : ""), e);
             }
             k += STEP;
         } while (failures > 0);
         operations += k / STEP - 1;
-        assertTrue(k > 1 + STEP, "nothing could fail");
+        assertTrue(k > 1 + STEP, "no fault was injected");
     }
 }

@@ -52,7 +52,7 @@ final class CallGate {
     Fault changeOfOpenFile(int index, Fault.Call call, String name) throws IOException {
         ensureAlive(index, name);
         Fault fault = faults.next(call);
-        if (fault != null && !fault.afterwards()) {
+        if (fault != null && !fault.failsAfterEffect()) {
             fail(fault, name);
         }
         return fault;

@@ -47,7 +47,7 @@ final class CrashStateName {
                 return entry.getValue().apply(matcher);
             }
         }
-        throw new IllegalArgumentException("no crash state is called '" + name + "'");
+        throw new IllegalArgumentException("unknown crash state '" + name + "'");
     }
 
     private static int number(MatchResult name, int group) {

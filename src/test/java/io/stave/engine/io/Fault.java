@@ -98,16 +98,16 @@ public final class Fault {
         EnumSet<Call> narrowed = EnumSet.copyOf(Arrays.asList(some));
         narrowed.retainAll(calls);
         if (narrowed.isEmpty()) {
-            throw new IllegalArgumentException(name + " befalls none of " + Arrays.toString(some));
+            throw new IllegalArgumentException(name + " applies to none of " + Arrays.toString(some));
         }
         return new Fault(name, reason, narrowed, done);
     }
 
-    boolean befalls(Call call) {
+    boolean appliesTo(Call call) {
         return calls.contains(call);
     }
 
-    boolean afterwards() {
+    boolean failsAfterEffect() {
         return done == Integer.MAX_VALUE;
     }
 

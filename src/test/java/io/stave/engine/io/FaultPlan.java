@@ -50,7 +50,7 @@ final class FaultPlan {
         Fault found = null;
         for (int i = 0; i < planned.size(); i++) {
             Planned plan = planned.get(i);
-            if (!plan.fault.befalls(call)) {
+            if (!plan.fault.appliesTo(call)) {
                 continue;
             }
             if (plan.before > 0) {

@@ -36,7 +36,7 @@ class InterruptTest {
     }
 
     @AfterEach
-    void leaveNoFlagBehind() {
+    void clearInterruptFlag() {
         boolean ignored = Thread.interrupted();
     }
 
@@ -104,7 +104,7 @@ class InterruptTest {
                         call.getValue().run(directory);
                         assertTrue(Thread.interrupted(), "the flag was lost");
                         call.getValue().run(directory);
-                        assertFalse(Thread.interrupted(), "a flag from nowhere");
+                        assertFalse(Thread.interrupted(), "unexpected interrupt flag");
                     }
                 })));
     }

@@ -43,7 +43,7 @@ final class IoProgram {
     /** Holds the lock until standard input ends. */
     private static void hold(StoreDirectory directory) throws IOException {
         try (Closeable lock = directory.tryLock("LOCK")) {
-            check(lock != null, "somebody holds the lock");
+            check(lock != null, "the lock is already held");
             System.out.println("READY");
             int ignored = System.in.read();
         }
@@ -79,7 +79,7 @@ final class IoProgram {
             }
             try {
                 here.allocate(8 << 20);
-                throw new IllegalStateException("8 MiB on a disk of 1 MiB");
+                throw new IllegalStateException("allocated 8 MiB on a 1 MiB disk");
             } catch (java.io.UncheckedIOException e) {
                 check(e.getCause() instanceof NoSpaceException, "wrong cause: " + e.getCause());
             }
@@ -121,7 +121,7 @@ final class IoProgram {
     private static void everyCall(StoreDirectory directory) throws Exception {
         try (Closeable lock = directory.tryLock("LOCK");
                 WritableFile file = directory.create("file")) {
-            check(lock != null, "somebody holds the lock");
+            check(lock != null, "the lock is already held");
             file.write(ByteBuffer.wrap(new byte[100_000]), 0);
             file.write(ByteBuffer.wrap("0123456789".getBytes(java.nio.charset.StandardCharsets.UTF_8)), 0);
             file.extend(200_000);
@@ -133,12 +133,12 @@ final class IoProgram {
         memory.buffer().putLong(8, 1);
         memory.release();
         releaseFreesAtOnce(directory);
-        lentOutlivesOrThrows(directory);
+        checkBorrowedSliceAfterRelease(directory);
         directory.truncate("file", 10);
         directory.rename("file", "renamed");
         check(directory.list().equals(List.of("LOCK", "renamed")), "found " + directory.list());
         check(directory.delete("renamed"), "not deleted");
-        check(directory.usableBytes() > 0, "no room");
+        check(directory.usableBytes() > 0, "no free space");
         System.out.println("JAVA " + Runtime.version().feature() + " DONE");
     }
 
@@ -170,12 +170,12 @@ final class IoProgram {
      * On newer JDKs, lent memory is freed when returned and a late access throws; on older ones it is garbage
      * collected.
      */
-    private static void lentOutlivesOrThrows(StoreDirectory directory) throws Exception {
+    private static void checkBorrowedSliceAfterRelease(StoreDirectory directory) throws Exception {
         Mapping mapping = map(directory);
         ByteBuffer lent = mapping.lend(2, 5);
         mapping.release();
         checkMapped(true, "unmapped while lent");
-        check(lent.get(0) == '2', "lent bytes are gone");
+        check(lent.get(0) == '2', "the borrowed slice is unreadable");
         refusesToLend(mapping);
         mapping.endLoan();
         if (Runtime.version().feature() >= NEWER) {
@@ -185,7 +185,7 @@ final class IoProgram {
             checkNothingWaits();
             return;
         }
-        check(lent.get(0) == '2', "late access to lent bytes");
+        check(lent.get(0) == '2', "late access to a borrowed slice");
         checkMapped(true, "unmapped although it may be read late");
         lent = ByteBuffer.allocate(0);
         for (int i = 0; i < 3_000 && isMapped(); i++) {
@@ -201,7 +201,7 @@ final class IoProgram {
         } catch (IllegalStateException e) {
             return; // expected
         }
-        throw new IllegalStateException("lent what was released");
+        throw new IllegalStateException("a released mapping could be borrowed");
     }
 
     private static void refusesToRead(ByteBuffer late) {
@@ -210,14 +210,14 @@ final class IoProgram {
         } catch (IllegalStateException e) {
             return; // expected
         }
-        throw new IllegalStateException("read what was freed");
+        throw new IllegalStateException("freed memory could be read");
     }
 
     /** An arena that is closed twice would stay in the queue of busy arenas forever. */
     private static void checkNothingWaits() throws ReflectiveOperationException {
         Field busy = ArenaMapper.class.getDeclaredField("busy");
         busy.setAccessible(true);
-        check(((Collection<?>) busy.get(Mapper.BEST)).isEmpty(), "an arena waits to be closed");
+        check(((Collection<?>) busy.get(Mapper.BEST)).isEmpty(), "an arena is still waiting to be closed");
     }
 
     private static void check(boolean condition, String failure) {

@@ -198,7 +198,7 @@ abstract class MappingContract {
                 one.buffer().putLong(at, ~at);
             }
             for (int at = 0; at + 8 <= length; at += 8) {
-                assertEquals(0, two.buffer().getLong(at), "one allocation is seen through another");
+                assertEquals(0, two.buffer().getLong(at), "two allocations overlap");
                 assertEquals(~at, one.buffer().getLong(at));
                 two.buffer().putLong(at, at);
             }
@@ -209,7 +209,7 @@ abstract class MappingContract {
             one.release();
             two.release();
         }
-        assertTrue(directory.list().isEmpty(), "memory left a name: " + directory.list());
+        assertTrue(directory.list().isEmpty(), "the allocation left a file: " + directory.list());
     }
 
     @Test

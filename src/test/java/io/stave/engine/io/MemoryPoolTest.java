@@ -81,10 +81,10 @@ class MemoryPoolTest {
     void releasedRegionIsReusedForSlightlyLargerRequest() {
         MemoryRegion region = region(8192, 40_000);
         memory.lend(region, 8192).release();
-        assertNull(memory.take(4096), "it would take more than it needs");
-        assertNull(memory.take(40_001), "there are no addresses for so much");
+        assertNull(memory.take(4096), "the pooled region is too large");
+        assertNull(memory.take(40_001), "the pooled region's address range is too small");
         assertSame(region, memory.take(10_000));
-        assertNull(memory.take(10_000), "nobody else gets it");
+        assertNull(memory.take(10_000), "the region is handed out only once");
         assertEquals(1, mapped);
     }
 

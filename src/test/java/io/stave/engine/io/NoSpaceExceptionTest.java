@@ -31,7 +31,7 @@ class NoSpaceExceptionTest {
     @Test
     void localisedDiskFullMessageIsReadFromDevFull() throws IOException {
         Path full = Path.of("/dev/full");
-        assumeTrue(Files.exists(full), "there is no " + full);
+        assumeTrue(Files.exists(full), "requires " + full);
         try (PositionalChannel channel = PositionalChannel.open(full, StandardOpenOption.WRITE)) {
             NoSpaceException said =
                     assertThrows(NoSpaceException.class, () -> channel.write(ByteBuffer.allocate(1), 0));

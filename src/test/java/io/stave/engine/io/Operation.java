@@ -135,7 +135,7 @@ public final class Operation {
     byte[] bytes() {
         byte[] written = bytes;
         if (written == null) {
-            throw new IllegalStateException("forced long ago and no history is kept: " + this);
+            throw new IllegalStateException("the bytes were discarded after fsync, since history is off: " + this);
         }
         return written;
     }

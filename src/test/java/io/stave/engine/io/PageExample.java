@@ -28,7 +28,7 @@ public final class PageExample {
     }
 
     /** Fails unless the page contains {@code text}. */
-    public static void assertSays(Path page, String text) throws IOException {
+    public static void assertContainsText(Path page, String text) throws IOException {
         assertTrue(Files.readString(page).contains(text), () -> page + " should say: " + text);
     }
 

@@ -41,7 +41,7 @@ class PinnedDirectoryTest {
 
     @Test
     void writesFollowAMovedDirectory() throws IOException {
-        assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "there is no /proc/self/fd");
+        assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "requires /proc/self/fd");
         try (StoreDirectory directory = RealDirectory.open(path);
                 WritableFile a = directory.create("a")) {
             replace();
@@ -68,7 +68,7 @@ class PinnedDirectoryTest {
 
     @Test
     void directoryOpenedByInterruptedThreadIsFollowedWhenMoved() throws IOException {
-        assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "there is no /proc/self/fd");
+        assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "requires /proc/self/fd");
         Thread.currentThread().interrupt();
         try (StoreDirectory directory = RealDirectory.open(path)) {
             assertTrue(Thread.interrupted());
@@ -80,7 +80,7 @@ class PinnedDirectoryTest {
 
     @Test
     void retargetingASymlinkDoesNotRedirectAnOpenDirectory() throws IOException {
-        assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "there is no /proc/self/fd");
+        assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "requires /proc/self/fd");
         Path link = Files.createSymbolicLink(root.resolve("current"), path);
         try (StoreDirectory directory = RealDirectory.open(link)) {
             Files.delete(link);

@@ -25,7 +25,7 @@ class PlatformTest {
             return ChildJvm.thisJava();
         }
         var newest = ChildJvm.newest(ARENAS);
-        assumeTrue(newest.isPresent(), "no Java " + ARENAS + " or later is installed beside this one");
+        assumeTrue(newest.isPresent(), "requires Java " + ARENAS + " or later next to this JDK");
         return newest.get();
     }
 
@@ -68,11 +68,11 @@ class PlatformTest {
         try {
             outcome = ChildJvm.run(command);
         } catch (IOException e) {
-            assumeTrue(false, "no unshare here: " + e.getMessage());
+            assumeTrue(false, "requires unshare: " + e.getMessage());
             return;
         }
         boolean mounted = outcome.exit() != 77 && !outcome.err().startsWith("unshare: ");
-        assumeTrue(mounted, "mounting takes root: " + outcome.err());
+        assumeTrue(mounted, "mounting requires root: " + outcome.err());
         assertEquals("", outcome.err());
         assertEquals(0, outcome.exit());
         assertEquals("DONE\n", outcome.out());

@@ -101,7 +101,7 @@ class ProcessLockTest {
     /** Closing any descriptor of the file drops the lock, so there must be only one. */
     @Test
     void repeatedLockAttemptsOpenTheLockFileOnce() throws IOException {
-        assumeTrue(Files.isDirectory(DESCRIPTORS), "there is no " + DESCRIPTORS);
+        assumeTrue(Files.isDirectory(DESCRIPTORS), "requires " + DESCRIPTORS);
         try (StoreDirectory directory = RealDirectory.open(path)) {
             Closeable stale = directory.tryLock("LOCK");
             assertNotNull(stale);

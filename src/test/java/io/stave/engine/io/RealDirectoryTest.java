@@ -62,7 +62,7 @@ class RealDirectoryTest {
 
     @Test
     void fullDiskThrowsTypedExceptionNamingTheFile() throws IOException {
-        assumeTrue(Files.exists(ALWAYS_FULL), "there is no " + ALWAYS_FULL);
+        assumeTrue(Files.exists(ALWAYS_FULL), "requires " + ALWAYS_FULL);
         try (PositionalChannel channel = PositionalChannel.open(ALWAYS_FULL, StandardOpenOption.WRITE)) {
             NoSpaceException full =
                     assertThrows(NoSpaceException.class, () -> channel.write(ByteBuffer.allocate(10), 0));
@@ -74,7 +74,7 @@ class RealDirectoryTest {
     void failedFsyncThrowsTypedException() throws IOException {
         // A terminal or null device cannot be fsynced; its EINVAL stands in for any failure.
         Path device = Path.of("/dev/null");
-        assumeTrue(Files.exists(device), "there is no " + device);
+        assumeTrue(Files.exists(device), "requires " + device);
         try (PositionalChannel channel = PositionalChannel.open(device, StandardOpenOption.WRITE)) {
             ForceFailedException failed = assertThrows(ForceFailedException.class, () -> channel.force(false));
             StoreDirectoryContract.assertNames("/dev/null", failed);
@@ -120,7 +120,7 @@ class RealDirectoryTest {
     @Test
     void allocatedPagesAreAnonymousRatherThanFileBacked() throws IOException {
         Path smaps = Path.of("/proc/self/smaps");
-        assumeTrue(Files.exists(smaps), "there is no " + smaps);
+        assumeTrue(Files.exists(smaps), "requires " + smaps);
         try (StoreDirectory directory = RealDirectory.open(path)) {
             Mapping memory = directory.allocate(3 << 20);
             List<String> lines = Files.readAllLines(smaps);
@@ -151,13 +151,13 @@ class RealDirectoryTest {
     @Test
     void tmpfsBackedMemoryIsPreallocated() throws IOException {
         Path shm = Path.of("/dev/shm");
-        assumeTrue(Files.isWritable(shm), "there is no " + shm);
-        assumeTrue(Files.getFileStore(shm).type().equals("tmpfs"), shm + " is no tmpfs");
+        assumeTrue(Files.isWritable(shm), "requires " + shm);
+        assumeTrue(Files.getFileStore(shm).type().equals("tmpfs"), shm + " is not a tmpfs");
         long before = Files.getFileStore(shm).getUnallocatedSpace();
         try (MemoryFile memory = new MemoryFile(List.of(shm))) {
             Mapping mapping = memory.allocate(8 << 20);
             long taken = before - Files.getFileStore(shm).getUnallocatedSpace();
-            assertTrue(taken >= 7 << 20, "only " + taken + " bytes were taken ahead");
+            assertTrue(taken >= 7 << 20, "only " + taken + " bytes were preallocated");
             assertEquals(0, mapping.buffer().getLong((8 << 20) - 8));
             mapping.release();
         }

@@ -37,7 +37,7 @@ class RealForceTest {
     }
 
     private static void assumeNamesCanBeForced() {
-        assumeTrue(File.separatorChar == '/', "names cannot be forced here");
+        assumeTrue(File.separatorChar == '/', "directories cannot be synced on this platform");
     }
 
     @Test
@@ -145,9 +145,9 @@ class RealForceTest {
         assertEquals(List.of("fsync " + temporary.getFileName()), files.events());
     }
 
-    private void assertFails(Path forced, Executable deed) {
+    private void assertFails(Path forced, Executable action) {
         files.failForce(forced);
-        ForceFailedException failed = assertThrows(ForceFailedException.class, deed);
+        ForceFailedException failed = assertThrows(ForceFailedException.class, action);
         assertTrue(failed.getMessage().startsWith(forced + ": fsync failed: Input/output error"), failed::getMessage);
         assertTrue(failed.getCause() instanceof IOException, failed::toString);
     }

@@ -43,8 +43,8 @@ public final class SimulatedDirectory implements StoreDirectory {
     private final CallGate gate = new CallGate();
     private final Set<String> locks = new HashSet<>();
     private final Set<Object> open = Collections.newSetFromMap(new IdentityHashMap<>());
-    private long mostMemory;
-    private long keptForRoot;
+    private long peakMemory;
+    private long reservedForRoot;
     private long capacity = 1L << 40;
     private boolean links = true;
     private boolean windows;
@@ -109,7 +109,7 @@ public final class SimulatedDirectory implements StoreDirectory {
     public synchronized SimulatedDirectory keepHistory() {
         if (!disk.log().isEmpty()) {
             throw new IllegalStateException(
-                    "the history has begun: " + disk.log().size() + " operations");
+                    "too late to keep history, after " + disk.log().size() + " operations");
         }
         disk.keepHistory();
         return this;
@@ -159,7 +159,7 @@ public final class SimulatedDirectory implements StoreDirectory {
     }
 
     /** Simulates another process filling the disk. */
-    public synchronized void takeWhatIsFree() {
+    public synchronized void fillDisk() {
         capacity = disk.written();
     }
 
@@ -190,7 +190,7 @@ public final class SimulatedDirectory implements StoreDirectory {
     /** Replaces or creates a file, durably and without logging an operation. */
     public synchronized void damage(String name, byte[] content) {
         if (disk.keepsHistory()) {
-            throw new IllegalStateException("damage is not part of a history");
+            throw new IllegalStateException("corruption cannot be recorded in the history");
         }
         disk.damage(name, content);
     }
@@ -205,8 +205,8 @@ public final class SimulatedDirectory implements StoreDirectory {
     }
 
     /** Returns the peak off-heap memory in bytes. */
-    public synchronized long mostMemory() {
-        return mostMemory;
+    public synchronized long peakMemory() {
+        return peakMemory;
     }
 
     // ---- StoreDirectory
@@ -278,7 +278,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         SimulatedDisk.Node node = node(name);
         byte[] content = node.seen.toArray();
         if (!Arrays.equals(content, node.durable.toArray())) {
-            throw new IllegalStateException(name + " was not forced, and is to be linked");
+            throw new IllegalStateException(name + " must be synced before it is linked");
         }
         return content;
     }
@@ -370,7 +370,7 @@ public final class SimulatedDirectory implements StoreDirectory {
     @Override
     public synchronized long usableBytes() throws IOException {
         gate.call(Fault.Call.SPACE, "");
-        return Math.max(0, free() - keptForRoot);
+        return Math.max(0, free() - reservedForRoot);
     }
 
     @Override
@@ -379,8 +379,8 @@ public final class SimulatedDirectory implements StoreDirectory {
     }
 
     /** Reserves free bytes for root, which the store runs as: they are writable but not reported as usable. */
-    public synchronized void keepForRoot(long bytes) {
-        keptForRoot = bytes;
+    public synchronized void reserveForRoot(long bytes) {
+        reservedForRoot = bytes;
     }
 
     @Override
@@ -403,7 +403,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         long held = open.stream()
                 .mapToLong(o -> o instanceof SimulatedMemory each ? each.length() : 0)
                 .sum();
-        mostMemory = Math.max(mostMemory, held);
+        peakMemory = Math.max(peakMemory, held);
         return memory;
     }
 
@@ -452,7 +452,7 @@ public final class SimulatedDirectory implements StoreDirectory {
         try {
             gate.ensureAlive(nextIndex(), name);
             Fault fault = gate.faults().next(call);
-            boolean lost = fault != null && !fault.afterwards();
+            boolean lost = fault != null && !fault.failsAfterEffect();
             disk.apply(Operation.force(nextIndex(), kind, file, name, lost));
             CallGate.fail(fault, name);
         } catch (IOException e) {

@@ -165,7 +165,7 @@ final class SimulatedDisk {
                 all.remove(operation.name(), node);
                 all.put(operation.target(), node);
             }
-            default -> throw new IllegalArgumentException("not about names: " + operation);
+            default -> throw new IllegalArgumentException("not a directory operation: " + operation);
         }
     }
 

@@ -106,7 +106,7 @@ public final class Survival {
                     target.truncate(operation.length());
                 }
             }
-            default -> throw new IllegalArgumentException("not about bytes: " + operation);
+            default -> throw new IllegalArgumentException("not a data operation: " + operation);
         }
     }
 

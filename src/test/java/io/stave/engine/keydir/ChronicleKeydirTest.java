@@ -86,14 +86,14 @@ class ChronicleKeydirTest {
         for (int i = 0; i < 5_000; i++) {
             keydir.put(0, i, new Fingerprints.Key(0, i), i, i, 1, 0, location);
         }
-        assertTrue(retired.size() > 3, retired.size() + " maps were outgrown");
+        assertTrue(retired.size() > 3, retired.size() + " maps were replaced by larger ones");
         retired.forEach(Runnable::run);
         retired.clear();
         for (int i = 0; i < 5_000; i++) {
             assertTrue(keydir.find(0, i, new Fingerprints.Key(0, i), location));
         }
         keydir.close();
-        assertEquals(1, retired.size(), "the last one");
+        assertEquals(1, retired.size(), "close retires the current map");
     }
 
     /** Growth copies one part of the keydir, and must not block that part's readers (I11). */

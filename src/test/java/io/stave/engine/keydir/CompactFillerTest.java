@@ -39,7 +39,7 @@ class CompactFillerTest {
         offer(1, 5, false, 10);
         assertTrue(offer(1, 6, true, 11), "the put is superseded");
         assertEquals(10, superseded.segment);
-        assertTrue(offer(1, 4, false, 12), "and so is an older one that comes late");
+        assertTrue(offer(1, 4, false, 12), "an older put that arrives late is superseded too");
         assertEquals(12, superseded.segment);
         assertFalse(offer(1, 3, true, 13), "an older tombstone is not reported");
         assertFalse(filler.finish().find(1, 0, location));
@@ -79,7 +79,7 @@ class CompactFillerTest {
         assertEquals(keydir.bytes(), memory.bytes());
         assertTrue(
                 memory.bytes() <= loading * 24 / 32 + 256 * TableSizing.PAGE,
-                loading + " bytes became " + memory.bytes());
+                loading + " bytes shrank to " + memory.bytes());
         keydir.close();
         assertEquals(0, memory.bytes());
     }

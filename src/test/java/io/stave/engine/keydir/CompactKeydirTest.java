@@ -100,7 +100,7 @@ class CompactKeydirTest {
             if (i == 250_000) {
                 assertTrue(
                         keydir.bytes() < 74 * keydir.count(),
-                        "a third of the slots at least is in use: " + keydir.bytes());
+                        "at least a third of the slots are in use: " + keydir.bytes());
             }
         }
         assertEquals(0, keydir.count());
@@ -116,7 +116,7 @@ class CompactKeydirTest {
             HeapMemory scarce = new HeapMemory();
             CompactKeydir tight = new CompactKeydir(scarce);
             scarce.refuseAfter(allowed);
-            if (fillAndEmptyMeetsARefusal(tight, scarce)) {
+            if (fillAndEmptyHitsAllocationFailure(tight, scarce)) {
                 refusals++;
             }
             tight.close();
@@ -129,7 +129,7 @@ class CompactKeydirTest {
      * Inserts and removes keys of one stripe. A call that runs out of memory must change nothing, and succeed when
      * retried with memory.
      */
-    private boolean fillAndEmptyMeetsARefusal(CompactKeydir tight, HeapMemory scarce) {
+    private boolean fillAndEmptyHitsAllocationFailure(CompactKeydir tight, HeapMemory scarce) {
         boolean refused = false;
         int keys = 1_500;
         for (int i = 0; i < 2 * keys; i++) {

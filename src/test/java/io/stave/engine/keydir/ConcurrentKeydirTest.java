@@ -75,9 +75,9 @@ class ConcurrentKeydirTest {
             threads.add(pool.submit(() -> read(family, keys, every, reader)));
         }
         threads.add(pool.submit(() -> overwrite(family, keys, every)));
-        threads.add(pool.submit(() -> comeAndGo(family, keys, every)));
+        threads.add(pool.submit(() -> insertAndRemove(family, keys, every)));
         int retired = "one stripe".equals(name) ? 5 : 0; // tables retired during the reads
-        while (!(enough() && memory.spoiled() >= retired) && threads.stream().noneMatch(Future::isDone)) {
+        while (!(enough() && memory.poisoned() >= retired) && threads.stream().noneMatch(Future::isDone)) {
             Thread.sleep(1); // polls, as there is no signal to wait for
         }
         stop.set(true);
@@ -127,14 +127,14 @@ class ConcurrentKeydirTest {
         while (!stop.get()) {
             version++;
             for (int i = 0; i < keys; i += every) {
-                assertTrue(put(family.key(i, keys), (int) version, previous), "was there");
+                assertTrue(put(family.key(i, keys), (int) version, previous), "the key was present");
                 assertEquals(version - 1, previous.segment);
             }
             rounds.lazySet(READERS, version);
         }
     }
 
-    private void comeAndGo(Family family, int keys, int every) {
+    private void insertAndRemove(Family family, int keys, int every) {
         Location previous = new Location();
         int version = 1;
         for (; !stop.get(); version++) {
@@ -287,7 +287,7 @@ class ConcurrentKeydirTest {
      */
     @Test
     void hotWriterDoesNotStarveASlowReader() throws Exception {
-        assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "both run at once");
+        assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "requires two processors");
         int run = 1_000;
         Family family = Fingerprints.family("one run", 5);
         for (int i = 0; i < run; i++) {
@@ -315,6 +315,6 @@ class ConcurrentKeydirTest {
             }
         });
         stop.set(true);
-        assertTrue(writer.get() > 1_000, "the writer wrote meanwhile");
+        assertTrue(writer.get() > 1_000, "the writer made progress");
     }
 }

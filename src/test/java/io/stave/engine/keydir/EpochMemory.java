@@ -15,7 +15,7 @@ final class EpochMemory extends HeapMemory {
     private final AtomicLongArray calls;
 
     private final ArrayDeque<Retired> retired = new ArrayDeque<>();
-    private int spoiled;
+    private int poisoned;
 
     EpochMemory(int readers) {
         calls = new AtomicLongArray(readers);
@@ -38,13 +38,13 @@ final class EpochMemory extends HeapMemory {
         retired.add(new Retired(free, now));
         while (!retired.isEmpty() && allHaveLeft(retired.peek().calls)) {
             retired.remove().free.run();
-            spoiled++;
+            poisoned++;
         }
     }
 
     /** Returns the number of tables poisoned so far. */
-    synchronized int spoiled() {
-        return spoiled;
+    synchronized int poisoned() {
+        return poisoned;
     }
 
     private boolean allHaveLeft(long[] then) {

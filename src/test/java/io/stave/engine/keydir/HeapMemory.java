@@ -24,7 +24,7 @@ class HeapMemory implements TableMemory {
     @Override
     public synchronized ByteBuffer allocate(int length) {
         if (length < TableSizing.PAGE || length % TableSizing.PAGE != 0) {
-            throw new AssertionError("asked for " + length + " bytes, no whole pages");
+            throw new AssertionError("requested " + length + " bytes, which is not a multiple of the page size");
         }
         if (left-- == 0) {
             left = 0;
@@ -41,7 +41,7 @@ class HeapMemory implements TableMemory {
     public synchronized void retire(ByteBuffer table) {
 
         if (!out.remove(table)) {
-            throw new AssertionError("given back twice, or never taken");
+            throw new AssertionError("released twice, or never allocated");
         }
         bytes -= table.capacity();
         free(table);
@@ -53,10 +53,10 @@ class HeapMemory implements TableMemory {
     }
 
     private void free(ByteBuffer table) {
-        retire(() -> spoil(table));
+        retire(() -> poison(table));
     }
 
-    static void spoil(ByteBuffer table) {
+    static void poison(ByteBuffer table) {
         for (int i = 0; i + Integer.BYTES <= table.capacity(); i += Integer.BYTES) {
             table.putInt(i, 0xDEADBEEF);
         }

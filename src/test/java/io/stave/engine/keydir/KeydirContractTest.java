@@ -177,7 +177,7 @@ class KeydirContractTest {
         keydir.forEach(Location.BLOB, at -> {
             assertEquals(at.segment, at.offset);
             assertEquals(at.segment % 4, at.flags);
-            assertFalse(seen.get(at.segment), "shown twice");
+            assertFalse(seen.get(at.segment), "returned twice");
             seen.set(at.segment);
         });
         assertEquals(keys / 2, seen.cardinality());
@@ -203,7 +203,7 @@ class KeydirContractTest {
             }
         }
         assertEquals((keys + 63) / 64, keydir.count());
-        assertTrue(keydir.bytes() < full / 5, full + " bytes became " + keydir.bytes());
+        assertTrue(keydir.bytes() < full / 5, full + " bytes shrank to " + keydir.bytes());
         again = new SplittableRandom(4);
         for (int i = 0; i < keys; i++) {
             assertEquals(i % 64 == 0, find(again.nextLong(), again.nextInt(), location), "key " + i);

@@ -24,20 +24,20 @@ public class KeydirLincheckTest {
     /** Starts with a run of occupied slots, so that puts and removals move other entries. */
     public KeydirLincheckTest() {
         for (int i = 1; i < 6; i += 2) {
-            keydir.put(high(i), i, print(i), 0, 0, 1, 0, new Location());
+            keydir.put(high(i), i, fingerprint(i), 0, 0, 1, 0, new Location());
         }
     }
 
     @Operation
     public String find(@Param(name = "key") int key) {
         Location location = new Location();
-        return keydir.find(high(key), key, print(key), location) ? location.toString() : "absent";
+        return keydir.find(high(key), key, fingerprint(key), location) ? location.toString() : "absent";
     }
 
     @Operation
     public String put(@Param(name = "key") int key, @Param(name = "place") int place) {
         Location previous = new Location();
-        return keydir.put(high(key), key, print(key), place, place, 1 + place, place, previous)
+        return keydir.put(high(key), key, fingerprint(key), place, place, 1 + place, place, previous)
                 ? previous.toString()
                 : "absent";
     }
@@ -45,21 +45,21 @@ public class KeydirLincheckTest {
     @Operation
     public String remove(@Param(name = "key") int key) {
         Location previous = new Location();
-        return keydir.remove(high(key), key, print(key), previous) ? previous.toString() : "absent";
+        return keydir.remove(high(key), key, fingerprint(key), previous) ? previous.toString() : "absent";
     }
 
     @Operation
     public boolean removeIf(@Param(name = "key") int key, @Param(name = "place") int place) {
-        return keydir.removeIf(high(key), key, print(key), place, place, new Location());
+        return keydir.removeIf(high(key), key, fingerprint(key), place, place, new Location());
     }
 
     @Operation
     public boolean replace(
             @Param(name = "key") int key, @Param(name = "place") int place, @Param(name = "place") int newPlace) {
-        return keydir.replace(high(key), key, print(key), place, place, newPlace, newPlace, 1 + newPlace);
+        return keydir.replace(high(key), key, fingerprint(key), place, place, newPlace, newPlace, 1 + newPlace);
     }
 
-    private static Key print(int key) {
+    private static Key fingerprint(int key) {
         return new Fingerprints.Key(high(key), key);
     }
 

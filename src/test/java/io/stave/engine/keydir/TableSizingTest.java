@@ -15,21 +15,21 @@ class TableSizingTest {
             int next = TableSizing.next(slots);
             assertTrue(next > slots, "grows from " + slots);
             assertTrue(TableSizing.limit(next) > TableSizing.limit(slots), "holds more than " + slots);
-            assertTrue(TableSizing.tail(slots) < slots, "has homes: " + slots);
+            assertTrue(TableSizing.tail(slots) < slots, "has slots outside the overflow tail: " + slots);
             int bytes = TableSizing.allocate(Math.min(next, 1 << 20), TableSizing.SLOT, new HeapMemory())
                     .capacity();
             assertTrue(bytes >= Math.min(next, 1 << 20) * TableSizing.SLOT, "fits");
             pages = (next * TableSizing.SLOT + TableSizing.PAGE - 1) / TableSizing.PAGE;
             if (pages > 4) { // worst-case bytes per key, right after growth
                 double worst = (double) pages * TableSizing.PAGE / TableSizing.limit(slots);
-                assertTrue(worst < 36, worst + " bytes a key after growth from " + slots + " slots to " + next);
+                assertTrue(worst < 36, worst + " bytes per key after growth from " + slots + " slots to " + next);
             }
             if (pages > 1 << 18) {
                 break;
             }
             slots = next;
         }
-        assertTrue(pages > 1 << 18, "got there");
+        assertTrue(pages > 1 << 18, "the largest table size was reached");
     }
 
     @Test

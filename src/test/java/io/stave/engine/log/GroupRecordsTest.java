@@ -344,7 +344,7 @@ class GroupRecordsTest {
         assertEquals(Overlay.Result.ABSENT, overlay.find(2, 0, location));
         assertEquals(Overlay.Result.UNKNOWN, overlay.find(4, 0, location));
         assertEquals(Overlay.Result.UNKNOWN, overlay.find(1, 1, location));
-        assertEquals(5, location.segment, "left alone");
+        assertEquals(5, location.segment, "the location is unchanged");
     }
 
     @Test

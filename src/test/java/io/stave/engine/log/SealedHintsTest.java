@@ -42,7 +42,7 @@ class SealedHintsTest {
     }
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 

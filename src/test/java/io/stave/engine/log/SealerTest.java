@@ -28,7 +28,7 @@ class SealerTest {
     private final Stave store = Engine.open(directory, OPTIONS, true);
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 

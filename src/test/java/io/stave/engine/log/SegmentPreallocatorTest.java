@@ -50,7 +50,7 @@ class SegmentPreallocatorTest {
     private final GateDirectory directory = new GateDirectory(disk);
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -86,7 +86,7 @@ class SegmentPreallocatorTest {
             assertEquals(List.of(1L), listed());
             put(store, 4);
             assertEquals(List.of(1L, 2L), listed());
-            assertEquals(1, store.stats().segments().size(), "the log has not come to it");
+            assertEquals(1, store.stats().segments().size(), "the preallocated segment is not in use yet");
             AtomicInteger created = new AtomicInteger();
             directory.rule((act, name, position, length) -> {
                 if (act == FileOp.CREATE && GateDirectory.segment(name)) {
@@ -142,7 +142,7 @@ class SegmentPreallocatorTest {
             });
             put(store, 4);
             assertEquals(1, failed.get());
-            assertThrows(StoreIOException.class, () -> put(store, 5), "now it is needed");
+            assertThrows(StoreIOException.class, () -> put(store, 5), "the roll needs the segment now");
             directory.remove(rule);
             put(store, 5, 9);
             assertEquals(9, store.stats().keys());
@@ -233,7 +233,8 @@ class SegmentPreallocatorTest {
                 store.put(key(put++), new byte[200_000]);
             }
             creation.awaitArrivals(1);
-            assertTrue(store.stats().segments().get(0).length() > 6 << 20, "of 4 MiB");
+            assertTrue(
+                    store.stats().segments().get(0).length() > 6 << 20, "the segment grew beyond its 4 MiB capacity");
             assertEquals(1, store.stats().segments().size());
             Background<Long> next = Background.run(() -> store.put(key(100), new byte[200_000]));
             next.awaitWaiting();

@@ -44,7 +44,7 @@ class SyncMarkerTest {
     private final Stave store = Engine.open(directory, OPTIONS, false);
 
     @BeforeEach
-    void onlyGroupsBringMarkers() {
+    void disableIdleSyncMarkers() {
         StoreInternals.periodicSync(store).neverIdle();
     }
 
@@ -83,7 +83,7 @@ class SyncMarkerTest {
         long synced = java.nio.ByteBuffer.wrap(written)
                 .order(java.nio.ByteOrder.LITTLE_ENDIAN)
                 .getLong(8);
-        assertEquals(64 + 20 + 31 + 31, synced, "what the force was asked for, without what came during it");
+        assertEquals(64 + 20 + 31 + 31, synced, "the marker excludes the record appended during the fsync");
         store.close();
     }
 
@@ -108,7 +108,7 @@ class SyncMarkerTest {
             try (Stave recovered = open(after)) {
                 for (int i = 1; i <= 4; i++) {
                     boolean before = i <= recovered.stats().keys();
-                    assertEquals(before, recovered.contains(key(i)), "a hole: without " + lost);
+                    assertEquals(before, recovered.contains(key(i)), "the log has a gap after losing " + lost);
                 }
             }
         }

@@ -68,7 +68,7 @@ class BackgroundMergeTest {
         int rounds = 0;
         while (merge(store).work() == 0) {
             rounds++;
-            assertTrue(rounds < 10_000, () -> "it never ends: " + store.stats());
+            assertTrue(rounds < 10_000, () -> "merging does not terminate: " + store.stats());
         }
         return rounds;
     }
@@ -149,7 +149,7 @@ class BackgroundMergeTest {
         });
         long atLeast = live * (128L + 38);
         assertTrue(use.most < 2 * atLeast, () -> use + " for " + atLeast);
-        assertTrue(use.late < 1.05 * use.early, () -> "it still grows: " + use);
+        assertTrue(use.late < 1.05 * use.early, () -> "disk usage is still growing: " + use);
         assertContentsAfterReopen(store);
     }
 
@@ -166,7 +166,7 @@ class BackgroundMergeTest {
                 delete(store, key);
             }
         });
-        assertTrue(use.late < 1.05 * use.early, () -> "it still grows: " + use);
+        assertTrue(use.late < 1.05 * use.early, () -> "disk usage is still growing: " + use);
         assertContentsAfterReopen(store);
     }
 
@@ -283,7 +283,7 @@ class BackgroundMergeTest {
             assertEquals(Worker.UNTIL_WOKEN, merge(store).work());
             assertEquals(operations, directory.operations());
             assertEquals(0, store.stats().backPressure().totalNanos());
-            assertFalse(store.merge().isEmpty(), "by hand it goes on working");
+            assertFalse(store.merge().isEmpty(), "manual merges still work");
         }
     }
 
@@ -328,15 +328,15 @@ class BackgroundMergeTest {
     }
 
     /** Returns the file name of a segment with much garbage. */
-    private String deadest(Stave store) {
-        SegmentStats deadest = store.stats().segments().get(0);
+    private String mostGarbage(Stave store) {
+        SegmentStats mostGarbage = store.stats().segments().get(0);
         for (SegmentStats segment : store.stats().segments()) {
             if (segment.state() == SegmentStats.State.SEALED
-                    && segment.deadBytes() * deadest.length() > deadest.deadBytes() * segment.length()) {
-                deadest = segment;
+                    && segment.deadBytes() * mostGarbage.length() > mostGarbage.deadBytes() * segment.length()) {
+                mostGarbage = segment;
             }
         }
-        return deadest.fileName();
+        return mostGarbage.fileName();
     }
 
     private Stave halfDead(io.stave.engine.io.StoreDirectory where) {
@@ -354,7 +354,7 @@ class BackgroundMergeTest {
     void unreadableSegmentDoesNotStopMergesOrTheStore() {
         GateDirectory gate = new GateDirectory(directory);
         Stave store = halfDead(gate);
-        String bad = deadest(store);
+        String bad = mostGarbage(store);
         GateDirectory.Rule rule =
                 gate.fail(GateDirectory.FileOp.READ, bad::equals, new IOException("Input/output error"));
         assertTrue(settle(store) > 3);
@@ -365,9 +365,10 @@ class BackgroundMergeTest {
                 .toString());
         int reads = gate.count(GateDirectory.FileOp.READ, bad::equals);
         settle(store);
-        assertEquals(reads, gate.count(GateDirectory.FileOp.READ, bad::equals), "it is not tried again and again");
-        assertTrue(merge(store).work() <= TimeUnit.MINUTES.toNanos(1), "but some time later");
-        assertFalse(store.stats().segments().get(0).damaged(), "an error is not damage");
+        assertEquals(
+                reads, gate.count(GateDirectory.FileOp.READ, bad::equals), "the segment is not retried immediately");
+        assertTrue(merge(store).work() <= TimeUnit.MINUTES.toNanos(1), "a retry is scheduled within a minute");
+        assertFalse(store.stats().segments().get(0).damaged(), "an I/O error is not corruption");
         gate.remove(rule);
         assertEquals(List.of(), store.merge().unreadableSegments());
         assertContentsAfterReopen(store);
@@ -376,7 +377,7 @@ class BackgroundMergeTest {
     @Test
     void corruptSegmentDoesNotBlockOtherMerges() throws IOException {
         Stave store = halfDead(directory);
-        String bad = deadest(store);
+        String bad = mostGarbage(store);
         store.close();
         SimulatedDirectory damaged = directory.afterCrash(CrashState.everything());
         byte[] content = damaged.content(bad);
@@ -399,7 +400,7 @@ class BackgroundMergeTest {
         directory.failFrom(1, Fault.EIO.on(Fault.Call.CREATE));
         long wait = merge(store).work();
         assertTrue(wait > 0 && wait <= TimeUnit.SECONDS.toNanos(1), "" + wait);
-        assertTrue(merge(store).work() > 0, "not before then");
+        assertTrue(merge(store).work() > 0, "no retry before the backoff ends");
         assertFalse(store.stats().backPressure().engaged());
         directory.heal();
         put(store, 1, 1, 10);

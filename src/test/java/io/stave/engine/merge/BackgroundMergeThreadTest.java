@@ -119,7 +119,7 @@ class BackgroundMergeThreadTest {
      */
     @Test
     void mergeFallsBackToOneThreadWhenOutOfMemory() {
-        assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "several threads take several processors");
+        assumeTrue(Runtime.getRuntime().availableProcessors() > 1, "parallel merges require several processors");
         AtomicInteger refused = new AtomicInteger();
         directory.rule((act, name, position, length) -> {
             String thread = Thread.currentThread().getName();
@@ -143,14 +143,16 @@ class BackgroundMergeThreadTest {
             for (int i = 0; refused.get() == 0 && System.nanoTime() < deadline; i++) {
                 putRandom(store, KEYS + i, random, last);
             }
-            assertTrue(refused.get() > 0, "no second thread ever came");
+            assertTrue(refused.get() > 0, "no second merge thread was started");
             long merged = store.stats().merges().count();
             deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(10);
             for (int i = 0; store.stats().merges().count() < merged + 10 && System.nanoTime() < deadline; i++) {
                 putRandom(store, KEYS + i, random, last);
             }
-            assertTrue(store.stats().merges().count() >= merged + 10, "it goes on");
-            assertTrue(refused.get() < Runtime.getRuntime().availableProcessors(), "in one round only: " + refused);
+            assertTrue(store.stats().merges().count() >= merged + 10, "merging continues");
+            assertTrue(
+                    refused.get() < Runtime.getRuntime().availableProcessors(),
+                    "parallel merging was attempted only once: " + refused);
             for (int key = 0; key < KEYS; key++) {
                 assertArrayEquals(Keys.value(last[key], 500), store.get(key(key)));
             }
@@ -243,15 +245,15 @@ class BackgroundMergeThreadTest {
         int i = 0;
         while (gate.arrived() == 0) {
             if (i % PUTS_PER_PERMANENT_KEY == 0) {
-                store.put(living(i), Keys.value(i, 500));
+                store.put(permanentKey(i), Keys.value(i, 500));
             }
             put(store, i++);
-            assertTrue(i < 100_000, "no merge came that far");
+            assertTrue(i < 100_000, "no merge reached that point");
         }
         return i;
     }
 
-    private static byte[] living(int i) {
+    private static byte[] permanentKey(int i) {
         return key(KEYS + i);
     }
 
@@ -268,8 +270,8 @@ class BackgroundMergeThreadTest {
         try (Stave reopened = Engine.open(files.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
             assertTrue(reopened.recoveryReport().clean());
             for (int i = 0; i < puts; i += PUTS_PER_PERMANENT_KEY) {
-                assertArrayEquals(Keys.value(i, 500), reopened.get(living(i)), "living " + i);
-                reopened.delete(living(i));
+                assertArrayEquals(Keys.value(i, 500), reopened.get(permanentKey(i)), "living " + i);
+                reopened.delete(permanentKey(i));
             }
             assertHolds(reopened, puts);
         }
@@ -278,7 +280,7 @@ class BackgroundMergeThreadTest {
     @Test
     void closeDoesNotWaitForTheRateLimit() throws Exception {
         Stave store = open(OPTIONS.mergePolicy(MergePolicy.automatic().bytesPerSecond(1)));
-        putUntilTheMergeRests(store);
+        putUntilTheMergeIsThrottled(store);
         Background.start(store::close).join();
         assertFalse(merging());
         assertEquals(List.of(), files.leaks());
@@ -287,14 +289,14 @@ class BackgroundMergeThreadTest {
     @Test
     void manualMergeDoesNotWaitForTheRateLimit() throws Exception {
         try (Stave store = open(OPTIONS.mergePolicy(MergePolicy.automatic().bytesPerSecond(1)))) {
-            int puts = putUntilTheMergeRests(store);
+            int puts = putUntilTheMergeIsThrottled(store);
             Background.start(store::merge).join();
             assertHolds(store, puts);
         }
     }
 
     /** At one byte per second, the merge would sleep for days in the middle of a round. */
-    private static int putUntilTheMergeRests(Stave store) {
+    private static int putUntilTheMergeIsThrottled(Stave store) {
         AtomicInteger puts = new AtomicInteger();
         Background.await(() -> {
             put(store, puts.getAndIncrement());
@@ -314,7 +316,7 @@ class BackgroundMergeThreadTest {
             int i = 0;
             while (!store.stats().backPressure().engaged()) {
                 put(store, i++);
-                assertTrue(i < 100_000, "no back pressure");
+                assertTrue(i < 100_000, "writers were never throttled");
             }
             assertTrue(dead(store) > 0.15, () -> store.stats().toString());
             directory.open(gate);

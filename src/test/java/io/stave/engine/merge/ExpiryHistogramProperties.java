@@ -36,7 +36,7 @@ class ExpiryHistogramProperties {
         if (due < latest) {
             assertTrue(expired(delays, due) >= enough);
         }
-        assertTrue(expired(delays, due - due / 8 - 1) < enough, "an eighth earlier there was enough");
+        assertTrue(expired(delays, due - due / 8 - 1) < enough, "the estimate is more than an eighth late");
     }
 
     private static long expired(List<Long> delays, long after) {

@@ -47,7 +47,7 @@ class ExpiryMergeTest {
     private Stave store = Engine.open(directory, options, true);
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -83,10 +83,10 @@ class ExpiryMergeTest {
         for (long time : new long[] {START, START + 999, START + 1000, Long.MAX_VALUE, 0, Long.MIN_VALUE}) {
             clock.set(time);
             byte[] found = store.get(key("k"));
-            assertTrue(found == null || found.length == NEW.length, "the old value is back at " + time);
+            assertTrue(found == null || found.length == NEW.length, "the old value was resurrected at " + time);
             powerCut();
             found = store.get(key("k"));
-            assertTrue(found == null || found.length == NEW.length, "the old value is back at " + time);
+            assertTrue(found == null || found.length == NEW.length, "the old value was resurrected at " + time);
         }
     }
 
@@ -200,7 +200,7 @@ class ExpiryMergeTest {
             }
         }
         // Of 6,000 writes, 200 to 300 are live at a time, with about 150 bytes each.
-        assertTrue(most < 3000, "so many bytes are left beside the live ones: " + most);
+        assertTrue(most < 3000, "too much garbage, in bytes: " + most);
         clock.advance(1000);
         for (int i = 0; i < 40; i++) {
             store.delete(key("k" + i), OS);
@@ -280,7 +280,7 @@ class ExpiryMergeTest {
         MergeReport report = store.merge(List.of(3L));
         assertEquals(1, report.tombstonesKept());
         assertEquals(0, report.recordsDropped());
-        assertEquals(64 + 20 + 1, store.stats().segments().get(3).length(), "a tombstone took its place");
+        assertEquals(64 + 20 + 1, store.stats().segments().get(3).length(), "a tombstone replaced the expired put");
         assertOldValueNeverReturns();
     }
 
@@ -289,7 +289,7 @@ class ExpiryMergeTest {
     void recordExpiringDuringMergeStillHidesOlderPuts() {
         hideAnOldValue();
         store.put(key("f1"), OLD);
-        reopenWithAClockThatGoesOnWhenItWasAskedOnce();
+        reopenWithClockThatAdvancesAfterFirstRead();
         MergeReport report = store.merge(List.of(3L, 2L));
         assertEquals(1, report.tombstonesKept());
         assertEquals(2, store.stats().keys());
@@ -301,7 +301,7 @@ class ExpiryMergeTest {
         store.put(key("k"), NEW, SECOND);
         store.put(key("f1"), OLD);
         store.put(key("f1"), OLD);
-        reopenWithAClockThatGoesOnWhenItWasAskedOnce();
+        reopenWithClockThatAdvancesAfterFirstRead();
         MergeReport report = store.merge();
         assertEquals(0, report.tombstonesKept());
         assertEquals(2, report.recordsDropped());
@@ -309,12 +309,12 @@ class ExpiryMergeTest {
     }
 
     /** A merge reads the clock once for its sweep, and then again for itself. */
-    private void reopenWithAClockThatGoesOnWhenItWasAskedOnce() {
+    private void reopenWithClockThatAdvancesAfterFirstRead() {
         AtomicInteger asked = new AtomicInteger();
-        InstantSource hasty = () -> Instant.ofEpochMilli(asked.getAndIncrement() == 0 ? START : START + 1000);
+        InstantSource tickingClock = () -> Instant.ofEpochMilli(asked.getAndIncrement() == 0 ? START : START + 1000);
         store.close();
         directory = directory.afterCrash(CrashState.syncedOnly());
-        store = Engine.open(directory, options.clock(hasty), true);
+        store = Engine.open(directory, options.clock(tickingClock), true);
         asked.set(0);
     }
 
@@ -341,7 +341,7 @@ class ExpiryMergeTest {
         assertEquals(1, report.recordsDropped());
         assertOldValueNeverReturns();
         clock.set(START + 1000);
-        assertEquals(0, store.merge().tombstonesKept(), "there is nothing to hide any more");
+        assertEquals(0, store.merge().tombstonesKept(), "no older put remains to be hidden");
         assertEquals(2, store.stats().keys());
     }
 

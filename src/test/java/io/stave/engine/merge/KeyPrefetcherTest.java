@@ -82,7 +82,7 @@ class KeyPrefetcherTest {
                 // Small numbers produce plausible headers.
                 log.raw(1, random.nextBoolean() ? random.nextInt(4) : random.nextInt(256));
             }
-            assertEquals(1, walk(log), "it does not verify");
+            assertEquals(1, walk(log), "the record fails its checksum");
             assertEquals(high("key"), touched.get(0));
             touched.clear();
         }

@@ -131,9 +131,9 @@ class LocationUpdaterTest extends MergeStores {
         store.put(key("dead too"), Keys.value(8, 2900));
         store.put(key("x3"), Keys.value(9, 3500));
         MergeReport report = store.merge(ids(store).subList(1, 3));
-        assertEquals(1, report.tombstonesKept(), "else this shows nothing");
-        assertEquals(1, report.outputs().size(), "else this shows nothing");
-        assertEquals(2, report.recordsCopied(), "else this shows nothing");
+        assertEquals(1, report.tombstonesKept(), "test precondition");
+        assertEquals(1, report.outputs().size(), "test precondition");
+        assertEquals(2, report.recordsCopied(), "test precondition");
         assertArrayEquals(newest, store.get(key("again")));
         Stave reopened = reopened(store, files);
         assertArrayEquals(newest, reopened.get(key("again")));

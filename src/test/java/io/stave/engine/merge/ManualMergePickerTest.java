@@ -31,12 +31,12 @@ class ManualMergePickerTest {
             long min,
             long max,
             boolean damaged,
-            boolean judged) {
+            boolean evaluated) {
         long length = HEADER + live + dead + tombstones;
         return new Candidate(
                 new SegmentStats(id, id + ".seg", state, length, live, dead, 0, tombstones, damaged, min, max),
-                judged,
-                !judged,
+                evaluated,
+                !evaluated,
                 null);
     }
 
@@ -110,21 +110,23 @@ class ManualMergePickerTest {
 
     @Test
     void tombstonesKeptByEarlierMergeDoNotTriggerAnother() {
-        Candidate judged = segment(2, State.SEALED, 100, 0, 30, 5, 9, false, true);
-        assertTrue(plan(segment(1, 100, 0, 0, 1, 4), judged).isEmpty());
+        Candidate evaluated = segment(2, State.SEALED, 100, 0, 30, 5, 9, false, true);
+        assertTrue(plan(segment(1, 100, 0, 0, 1, 4), evaluated).isEmpty());
     }
 
     @Test
     void keptTombstonesAreRecheckedWhenAnOlderSegmentMerges() {
-        Candidate judged = segment(2, State.SEALED, 100, 0, 30, 5, 9, false, true);
-        assertEquals(List.of(1L, 2L), plan(segment(1, 100, 60, 0, 1, 4), judged).segmentIds());
-        assertEquals(List.of(3L), plan(judged, segment(3, 100, 60, 0, 10, 14)).segmentIds());
+        Candidate evaluated = segment(2, State.SEALED, 100, 0, 30, 5, 9, false, true);
+        assertEquals(
+                List.of(1L, 2L), plan(segment(1, 100, 60, 0, 1, 4), evaluated).segmentIds());
+        assertEquals(
+                List.of(3L), plan(evaluated, segment(3, 100, 60, 0, 10, 14)).segmentIds());
     }
 
     @Test
     void segmentWithKeptTombstonesIsStillMergedForItsGarbage() {
-        Candidate judged = segment(2, State.SEALED, 100, 9, 30, 5, 9, false, true);
-        MergePlan plan = plan(judged);
+        Candidate evaluated = segment(2, State.SEALED, 100, 9, 30, 5, 9, false, true);
+        MergePlan plan = plan(evaluated);
         assertEquals(List.of(2L), plan.segmentIds());
         assertEquals(9, plan.reclaimableBytes());
     }

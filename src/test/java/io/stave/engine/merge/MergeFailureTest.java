@@ -230,9 +230,9 @@ class MergeFailureTest extends MergeStores {
         assertTrue(ids(store).contains(1L));
 
         try (Stave reopened = reopened(store, damaged)) {
-            assertNull(reopened.get(key("gone")), "its tombstone went without the record it shadows");
+            assertNull(reopened.get(key("gone")), "the tombstone was dropped although the put that it hides remains");
             assertThrows(CorruptionException.class, () -> reopened.get(key("x1")));
-            assertTrue(reopened.stats().segments().get(0).damaged(), "the damage is known for good");
+            assertTrue(reopened.stats().segments().get(0).damaged(), "the corruption flag is persistent");
             assertTrue(reopened.planMerge().excluded().get(0).reason().startsWith("damaged"));
             // The lost key can be written again.
             reopened.put(key("x1"), new byte[] {1});
@@ -262,7 +262,7 @@ class MergeFailureTest extends MergeStores {
         directory.damage("0000000000000001.seg", content);
         assertEquals(List.of(1L), store.merge().damagedSegments());
         assertNull(store.get(key("gone")));
-        assertNotNull(store.get(key("x1")), "the record itself is sound");
+        assertNotNull(store.get(key("x1")), "the record itself is intact");
         store.close();
     }
 
@@ -280,7 +280,7 @@ class MergeFailureTest extends MergeStores {
         assertFalse(report.inputs().isEmpty());
         assertFalse(report.inputs().contains(2L));
         directory.remove(rule);
-        assertTrue(store.merge().inputs().contains(2L), "the next one tries again");
+        assertTrue(store.merge().inputs().contains(2L), "the next merge retries the segment");
         assertEquals(contents, StoreModel.contents(store));
         store.close();
         assertEquals(List.of(), files.leaks());
@@ -299,7 +299,7 @@ class MergeFailureTest extends MergeStores {
         directory.remove(rule);
         assertEquals(before, ids(store));
         assertEquals(contents, StoreModel.contents(store));
-        assertFalse(store.merge().isEmpty(), "the store lives on");
+        assertFalse(store.merge().isEmpty(), "the store keeps working");
         assertEquals(contents, StoreModel.contents(store));
         store.close();
         assertEquals(List.of(), files.leaks());
@@ -327,7 +327,7 @@ class MergeFailureTest extends MergeStores {
         StaveException e = assertThrows(StaveException.class, () -> store.merge(inputs));
         assertFalse(store.health().lastForceSucceeded(), e::toString);
         assertThrows(StaveException.class, () -> store.put(key("more"), new byte[1]));
-        assertEquals(contents, StoreModel.contents(store), "what is durable can be read");
+        assertEquals(contents, StoreModel.contents(store), "durable data stays readable");
         store.close();
         try (Stave reopened = open(files.afterCrash(CrashState.syncedOnly()))) {
             assertEquals(contents, StoreModel.contents(reopened));

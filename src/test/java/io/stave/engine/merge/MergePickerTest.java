@@ -127,7 +127,7 @@ class MergePickerTest {
     void mergeRoundWritesAtMostOneSegment() {
         MergePlan plan = next(
                 POLICY, segment(1, 4000, 6000), segment(2, 4100, 5900), segment(3, 4200, 5800), segment(4, 1000, 1900));
-        assertEquals(List.of(1L, 2L, 4L), sorted(plan), "the third would be too much, the fourth fits in beside");
+        assertEquals(List.of(1L, 2L, 4L), sorted(plan), "the third segment does not fit, but the fourth does");
         assertTrue(plan.liveBytes() <= LENGTH + 3 * HEADER);
     }
 
@@ -192,21 +192,21 @@ class MergePickerTest {
     @Test
     void largerSegmentsAreCombinedAboveAThousandSegments() {
         long length = 256 << 20;
-        Parameters terms = new Parameters(POLICY, 0, length, 1, 1L << 40, DiskPressure.NONE);
+        Parameters parameters = new Parameters(POLICY, 0, length, 1, 1L << 40, DiskPressure.NONE);
         Candidate[] many = new Candidate[1_001];
         Arrays.setAll(many, i -> segment(i + 1, length / 5, 0));
-        assertTrue(MergePicker.next(List.of(many).subList(1, 1_001), terms).isEmpty());
-        assertEquals(5, MergePicker.next(List.of(many), terms).inputs().size());
+        assertTrue(MergePicker.next(List.of(many).subList(1, 1_001), parameters).isEmpty());
+        assertEquals(5, MergePicker.next(List.of(many), parameters).inputs().size());
         Arrays.setAll(many, i -> segment(i + 1, length / 4, 0));
-        assertTrue(MergePicker.next(List.of(many), terms).isEmpty());
+        assertTrue(MergePicker.next(List.of(many), parameters).isEmpty());
     }
 
     @Test
     void smallSegmentThresholdScalesWithTargetSegmentSize() {
         Candidate[] early = new Candidate[12];
         Arrays.setAll(early, i -> segment(i + 1, (1 << 20) - 1000, 0));
-        Parameters terms = new Parameters(POLICY, 0, 60 << 20, 1, 1L << 40, DiskPressure.NONE);
-        assertTrue(MergePicker.next(List.of(early), terms).isEmpty());
+        Parameters parameters = new Parameters(POLICY, 0, 60 << 20, 1, 1L << 40, DiskPressure.NONE);
+        assertTrue(MergePicker.next(List.of(early), parameters).isEmpty());
         Parameters larger = new Parameters(POLICY, 0, 256 << 20, 1, 1L << 40, DiskPressure.NONE);
         assertEquals(12, MergePicker.next(List.of(early), larger).inputs().size());
     }
@@ -254,7 +254,7 @@ class MergePickerTest {
                 List.of(3L),
                 MergePicker.next(List.of(segments[0], segments[1], segment(3, 0, 5000)), none)
                         .segmentIds(),
-                "nothing lives in it, so it needs no room");
+                "a segment without live data needs no space to merge");
     }
 
     /** Simulates the chosen plans from many random starting points. */
@@ -273,19 +273,21 @@ class MergePickerTest {
                         random.nextBoolean()));
             }
             DiskPressure pressure = DiskPressure.values()[random.nextInt(3)];
-            Parameters terms = new Parameters(POLICY, 0, LENGTH, 1, random.nextInt(4) == 0 ? 8000 : 1 << 30, pressure);
-            carryOut(segments, terms, random, seed);
+            Parameters parameters =
+                    new Parameters(POLICY, 0, LENGTH, 1, random.nextInt(4) == 0 ? 8000 : 1 << 30, pressure);
+            simulateMerges(segments, parameters, random, seed);
         }
     }
 
-    private static void carryOut(List<Candidate> segments, Parameters terms, SplittableRandom random, int seed) {
+    private static void simulateMerges(
+            List<Candidate> segments, Parameters parameters, SplittableRandom random, int seed) {
         int rounds = 0;
-        for (MergePlan plan = MergePicker.next(segments, terms);
+        for (MergePlan plan = MergePicker.next(segments, parameters);
                 !plan.isEmpty();
-                plan = MergePicker.next(segments, terms)) {
+                plan = MergePicker.next(segments, parameters)) {
             assertTrue(plan.reclaimableBytes() > 0, "seed " + seed);
             assertEquals(segments.size(), plan.inputs().size() + plan.excluded().size());
-            assertTrue(++rounds < 500, "seed " + seed + " never ends");
+            assertTrue(++rounds < 500, "seed " + seed + " does not terminate");
             List<Long> ids = plan.segmentIds();
             long live = 0;
             long tombstones = 0;

@@ -124,7 +124,7 @@ public class MergeRateLimiterTest {
         move(limiter(MergePolicy.automatic()), 100 << 20, 10_000, 2500);
         long elapsed = clock.now - started;
         assertTrue(clock.slept > elapsed * 3 / 4, () -> clock.slept + " of " + elapsed);
-        assertTrue(clock.slept < elapsed * 9 / 10, "it still gets an eighth of the time");
+        assertTrue(clock.slept < elapsed * 9 / 10, "the merge still runs an eighth of the time");
     }
 
     @Test

@@ -32,10 +32,10 @@ class MergeSequencesTest extends MergeStores {
     void sequenceRangeIsCorrectForOutOfOrderRecords() throws IOException {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = open(directory)) {
-            putBesideFiller(store, "a"); // segment 1
-            long b = putBesideFiller(store, "b"); // segment 2
-            long c = putBesideFiller(store, "c"); // segment 3
-            putBesideFiller(store, "last"); // segment 4: none of the fillers is live now
+            putWithFiller(store, "a"); // segment 1
+            long b = putWithFiller(store, "b"); // segment 2
+            long c = putWithFiller(store, "c"); // segment 3
+            putWithFiller(store, "last"); // segment 4: none of the fillers is live now
             List<Long> both = store.merge(List.of(1L, 3L)).outputs();
             assertEquals(1, both.size());
             checkAll(directory);
@@ -43,7 +43,7 @@ class MergeSequencesTest extends MergeStores {
             List<Long> outputs = store.merge(List.of(both.get(0), 2L)).outputs();
             assertEquals(1, outputs.size());
             List<Long> sequences = sequences(directory, outputs.get(0));
-            assertEquals(List.of(c, b), sequences, "the newer record lies before the older one");
+            assertEquals(List.of(c, b), sequences, "the newer record precedes the older one");
             assertTrue(c > b);
             checkAll(directory);
             ListedSegment listed = listed(directory, outputs.get(0));
@@ -52,7 +52,7 @@ class MergeSequencesTest extends MergeStores {
         }
     }
 
-    private static long putBesideFiller(Stave store, String key) {
+    private static long putWithFiller(Stave store, String key) {
         long version = store.put(key(key), Keys.value(1, 100));
         store.put(key("filler"), Keys.value(2, 3800));
         return version;

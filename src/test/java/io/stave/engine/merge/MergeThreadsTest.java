@@ -69,7 +69,7 @@ class MergeThreadsTest extends MergeStores {
         return new MergePlan(sealed, 0, 0, List.of());
     }
 
-    private static boolean onAnotherHand() {
+    private static boolean onWorkerThread() {
         return Thread.currentThread().getName().equals(THREAD);
     }
 
@@ -254,7 +254,7 @@ class MergeThreadsTest extends MergeStores {
             if (act == FileOp.CREATE && GateDirectory.segment(name) && creating.add(Thread.currentThread())) {
                 await(together);
             }
-            if (act == FileOp.WRITE && onAnotherHand()) {
+            if (act == FileOp.WRITE && onWorkerThread()) {
                 throw new IOException("Input/output error");
             }
         });
@@ -263,7 +263,7 @@ class MergeThreadsTest extends MergeStores {
         assertEquals(before, ids(store));
         assertEquals(names.size(), files.list().size(), "no output is left");
         assertEquals(expected, contents(store));
-        assertFalse(merge(store).inputs.isEmpty(), "the store lives on");
+        assertFalse(merge(store).inputs.isEmpty(), "the store keeps working");
         assertEquals(expected, contents(store));
         store.close();
         assertEquals(List.of(), files.leaks());
@@ -293,7 +293,7 @@ class MergeThreadsTest extends MergeStores {
         CompletableFuture<Thread> reading = new CompletableFuture<>();
         AtomicBoolean failed = new AtomicBoolean();
         directory.rule((act, name, position, length) -> {
-            if (act == FileOp.READ && onAnotherHand() && !reading.isDone()) {
+            if (act == FileOp.READ && onWorkerThread() && !reading.isDone()) {
                 await(forcing);
                 reading.complete(Thread.currentThread());
                 throw new IOException("Input/output error");

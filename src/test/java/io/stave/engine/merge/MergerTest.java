@@ -130,10 +130,10 @@ class MergerTest extends MergeStores {
         assertEquals(List.of(5L + 1), store.merge(List.of(1L, 2L, 4L)).outputs());
         store = reopened(store, directory);
         List<Long> segments = ids(store);
-        assertFalse(store.planMerge().isEmpty(), "an idle guess is what this test is about");
+        assertFalse(store.planMerge().isEmpty(), "precondition: the planner overestimates the garbage");
         assertTrue(store.merge().isEmpty());
         assertEquals(segments, ids(store));
-        assertTrue(store.planMerge().isEmpty(), "it has been judged");
+        assertTrue(store.planMerge().isEmpty(), "the tombstone is not planned again");
         assertNotNull(store.get(key("k")));
         store.close();
     }
@@ -236,7 +236,10 @@ class MergerTest extends MergeStores {
         store.put(key("k"), new byte[3900]); // segment 4
         store.merge(List.of(1L, 2L, 4L));
         MergeReport report = store.merge(List.of(3L));
-        assertEquals(1, report.tombstonesKept(), "the newer record of its key lies beside an older one of another");
+        assertEquals(
+                1,
+                report.tombstonesKept(),
+                "a segment holds a newer record of this key and an older one of another key");
         assertTrue(store.planMerge().isEmpty(), () -> store.planMerge().toString());
         store.close();
     }

@@ -51,7 +51,7 @@ class SweeperTest {
     private StoreCloser closing;
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -248,13 +248,16 @@ class SweeperTest {
             sweeps++;
         }
         assertEquals((long) records * RECORD, segment(1).expiredBytes());
-        assertEquals(START + 1000 + 100L * (records - 1), clock.millis(), "all had expired then, and not earlier");
+        assertEquals(
+                START + 1000 + 100L * (records - 1),
+                clock.millis(),
+                "the last sweep runs exactly when the last record expires");
         assertTrue(sweeps <= 17, sweeps + " sweeps");
         int reads = directory.count(FileOp.READ, name -> true);
         clock.advance(1_000_000);
         assertEquals(Segment.NO_EXPIRY, components.sweeper.sweep());
         components.sweeper.sweepAll();
-        assertEquals(reads, directory.count(FileOp.READ, name -> true), "there is nothing to look for");
+        assertEquals(reads, directory.count(FileOp.READ, name -> true), "no segment is read once nothing can expire");
     }
 
     @Test
@@ -268,7 +271,7 @@ class SweeperTest {
         assertEquals(Long.MAX_VALUE, components.sweeper.sweep());
         assertEquals(20 * RECORD, segment(1).expiredBytes());
         clock.set(START);
-        assertFalse(shows("A"), "it was taken at its word");
+        assertFalse(shows("A"), "a user-supplied clock is trusted");
         assertTrue(shows("for ever"));
     }
 
@@ -298,7 +301,7 @@ class SweeperTest {
         files.delete("0000000000000001.hint");
         directory = new GateDirectory(files);
         open();
-        assertEquals(0, segment(1).expiredBytes(), "sweeps leave nothing on disk");
+        assertEquals(0, segment(1).expiredBytes(), "sweeps are not persisted");
         assertEquals(START + 2000, components.sweeper.sweep());
         assertEquals(RECORD, segment(1).expiredBytes());
     }
@@ -431,7 +434,7 @@ class SweeperTest {
         clock.set(START);
         assertFalse(shows("a"));
         reopen();
-        assertTrue(shows("a"), "it is there still, and has not expired by this clock");
+        assertTrue(shows("a"), "the record still exists, and has not expired by the reset clock");
         clock.set(START + 10);
         components.merger.merge(null);
         assertEquals(0, components.stats().space().expiredBytes());

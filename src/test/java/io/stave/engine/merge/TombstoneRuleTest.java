@@ -158,7 +158,7 @@ class TombstoneRuleTest {
     void tombstoneIsKeptUntilProvenObsolete() throws IOException {
         TombstoneRule rule = new TombstoneRule(directory, List.of(), Set.of());
         rule.consider(fingerprint("a"), 3);
-        assertTrue(rule.mustKeep(3), "it is not judged yet");
+        assertTrue(rule.mustKeep(3), "the tombstone has not been evaluated yet");
         rule.evaluate();
         assertFalse(rule.mustKeep(3));
         assertTrue(rule.mustKeep(4));
@@ -180,7 +180,7 @@ class TombstoneRuleTest {
         long kept = java.util.stream.LongStream.range(10, 10 + 3000)
                 .filter(rule::mustKeep)
                 .count();
-        assertTrue(kept < 100, kept + " kept, of which the filter explains some");
+        assertTrue(kept < 100, kept + " kept, some due to Bloom filter false positives");
     }
 
     @Test

@@ -33,7 +33,7 @@ public final class History {
 
     /** A write or batch that a crash loses atomically; the version is 0 if it was not acknowledged. */
     private record Event(List<Written> writes, long firstVersion) {
-        boolean answered() {
+        boolean isAcknowledged() {
             return firstVersion != 0;
         }
 
@@ -79,7 +79,7 @@ public final class History {
     /** Records an applied write with an expiry; 0 means none. */
     public void applied(int key, byte @Nullable [] value, long expiry, long version) {
         if (version <= largestVersion) {
-            throw new AssertionError("version " + version + " was given out after version " + largestVersion);
+            throw new AssertionError("version " + version + " was issued after version " + largestVersion);
         }
         largestVersion = version;
         volatileEvents.add(new Event(List.of(written(key, value, expiry, version)), version));
@@ -88,24 +88,24 @@ public final class History {
     /** Records an applied batch, whose versions are consecutive. */
     public void applied(List<Change> batch, long firstVersion) {
         if (firstVersion <= largestVersion) {
-            throw new AssertionError("version " + firstVersion + " was given out after version " + largestVersion);
+            throw new AssertionError("version " + firstVersion + " was issued after version " + largestVersion);
         }
         largestVersion = firstVersion + batch.size() - 1;
         volatileEvents.add(new Event(written(batch, firstVersion), firstVersion));
     }
 
     /** Records an unacknowledged write. It is invisible, but a crash before the next fsync may expose it. */
-    public void unanswered(int key, byte @Nullable [] value) {
-        unanswered(key, value, 0);
+    public void unacknowledged(int key, byte @Nullable [] value) {
+        unacknowledged(key, value, 0);
     }
 
     /** As above, with an expiry. */
-    void unanswered(int key, byte @Nullable [] value, long expiry) {
+    void unacknowledged(int key, byte @Nullable [] value, long expiry) {
         volatileEvents.add(new Event(List.of(written(key, value, expiry, 0)), 0));
     }
 
     /** As above, for a batch. */
-    public void unanswered(List<Change> batch) {
+    public void unacknowledged(List<Change> batch) {
         volatileEvents.add(new Event(written(batch, 0), 0));
     }
 
@@ -141,7 +141,7 @@ public final class History {
     public void acknowledgedIsDurable() {
         List<Event> last = new ArrayList<>();
         volatileEvents.forEach(event -> {
-            if (event.answered()) {
+            if (event.isAcknowledged()) {
                 last.clear();
             } else {
                 last.add(event);
@@ -153,7 +153,7 @@ public final class History {
 
     private TreeMap<Integer, KeyModel> state() {
         TreeMap<Integer, KeyModel> state = new TreeMap<>(durable);
-        volatileEvents.stream().filter(Event::answered).forEach(event -> apply(event, state, Map.of()));
+        volatileEvents.stream().filter(Event::isAcknowledged).forEach(event -> apply(event, state, Map.of()));
         return state;
     }
 
@@ -196,7 +196,7 @@ public final class History {
     }
 
     /** Records that the clock advanced, so that more values may have expired. */
-    public void clockWentOn() {
+    public void clockAdvanced() {
         durable.replaceAll((key, cell) -> cell.at(clock.getAsLong()));
         volatileEvents.replaceAll(
                 event -> event.with(written -> new Written(written.key, written.cell.at(clock.getAsLong()))));
@@ -218,7 +218,7 @@ public final class History {
     private void know(int key, KeyModel cell) {
         for (int i = volatileEvents.size() - 1; i >= 0; i--) {
             Event event = volatileEvents.get(i);
-            if (event.answered() && event.writes.stream().anyMatch(written -> written.key == key)) {
+            if (event.isAcknowledged() && event.writes.stream().anyMatch(written -> written.key == key)) {
                 // A batch may write a key several times; only the last one counts.
                 volatileEvents.set(i, event.with(written -> written.key == key ? new Written(key, cell) : written));
                 return;
@@ -233,25 +233,25 @@ public final class History {
      */
     public void recovered(Map<Integer, ModelValue> found) {
         TreeMap<Integer, KeyModel> state = new TreeMap<>(durable);
-        TreeMap<Integer, KeyModel> withUnanswered = new TreeMap<>(durable);
+        TreeMap<Integer, KeyModel> withUnacknowledged = new TreeMap<>(durable);
         TreeMap<Integer, KeyModel> known = new TreeMap<>();
         boolean agreed = agree(state, found, known);
         for (Event event : volatileEvents) {
-            if (!event.answered()) {
-                apply(event, withUnanswered, found);
+            if (!event.isAcknowledged()) {
+                apply(event, withUnacknowledged, found);
                 TreeMap<Integer, KeyModel> alone = new TreeMap<>(state);
                 apply(event, alone, found);
                 agreed |= agree(alone, found, known);
             } else {
                 apply(event, state, found);
-                withUnanswered.clear();
-                withUnanswered.putAll(state);
+                withUnacknowledged.clear();
+                withUnacknowledged.putAll(state);
             }
-            agreed |= agree(withUnanswered, found, known);
+            agreed |= agree(withUnacknowledged, found, known);
         }
         if (!agreed) {
-            throw new AssertionError("recovered a state that never was:\nfound    " + found + "\ndurable  " + durable
-                    + "\nthen     " + describe(volatileEvents));
+            throw new AssertionError("the recovered state matches no earlier state:\nfound    " + found + "\ndurable  "
+                    + durable + "\nthen     " + describe(volatileEvents));
         }
         durable.clear();
         durable.putAll(known);

@@ -15,7 +15,7 @@ interface ModelDisk {
     boolean inBackground();
 
     /** Whether everything written to the OS survives a crash. */
-    boolean keepsWhatWasAppended();
+    boolean keepsAppendedData();
 
     /** Schedules a crash after the given number of operations; returns false if unsupported. */
     boolean crashAfter(int operations);
@@ -24,7 +24,7 @@ interface ModelDisk {
     boolean failNextWrite(int bytes);
 
     /** Cancels a pending write failure. */
-    void failNoWrite();
+    void clearWriteFault();
 
     /** Crashes the machine, if it has not crashed yet, and abandons the store. The seed determines what survives. */
     void crash(Stave store, long seed) throws IOException;

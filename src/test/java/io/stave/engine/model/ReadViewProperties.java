@@ -59,16 +59,17 @@ class ReadViewProperties {
     }
 
     @Property(shrinking = ShrinkingMode.OFF)
-    void readersStayConsistentWithWindowsFileSemantics(@ForAll long seed, @ForAll boolean sealsLate) throws IOException {
+    void readersStayConsistentWithWindowsFileSemantics(@ForAll long seed, @ForAll boolean sealsLate)
+            throws IOException {
         live(seed, sealsLate, new SimulatedDirectory().windowsRules());
     }
 
     private static void live(long seed, boolean sealsLate, SimulatedDirectory disk) throws IOException {
-        Scenario life = new Scenario(seed, sealsLate, disk);
+        Scenario scenario = new Scenario(seed, sealsLate, disk);
         for (int i = 0; i < STEPS; i++) {
-            life.step();
+            scenario.step();
         }
-        life.end();
+        scenario.end();
     }
 
     /** A write, ordered by version; a delete has no value. */
@@ -116,7 +117,7 @@ class ReadViewProperties {
                 reopen();
             } else if (choice < 65) {
                 readers.add(new TrackedReader(ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, !sealsLate)));
-                judge(readers.get(readers.size() - 1));
+                checkOutcome(readers.get(readers.size() - 1));
             } else if (choice < 67) {
                 idle();
             } else if (choice < 70 && !readers.isEmpty()) {
@@ -125,7 +126,7 @@ class ReadViewProperties {
                 TrackedReader shown = readers.get(random.nextInt(readers.size()));
                 shown.isUnchanged();
                 shown.reader.refresh();
-                judge(shown);
+                checkOutcome(shown);
             }
         }
 
@@ -175,8 +176,8 @@ class ReadViewProperties {
             readers.add(new TrackedReader(ReadOnlyEngine.open(new SimulatedProcess(disk), OPTIONS, !sealsLate)));
             for (TrackedReader shown : readers) {
                 shown.reader.refresh();
-                judge(shown);
-                assertEquals(last(), latestMomentThatIs(shown.contents), "nobody writes");
+                checkOutcome(shown);
+                assertEquals(last(), latestMomentThatIs(shown.contents), "no writer is active");
             }
         }
 
@@ -194,21 +195,21 @@ class ReadViewProperties {
          * A reader must show a point in the history that is no older than its previous one, includes everything marked
          * as synced, and excludes anything a power failure could lose.
          */
-        private void judge(TrackedReader shown) {
+        private void checkOutcome(TrackedReader shown) {
             TreeMap<Integer, String> contents = contents(shown.reader);
             long version = shown.reader.version();
-            assertTrue(version >= shown.version, "the version went back");
+            assertTrue(version >= shown.version, "the version decreased");
             shown.version = version;
             shown.contents = contents;
             long moment = latestMomentThatIs(contents);
             assertTrue(
                     moment >= Math.max(version, synced),
-                    () -> "shows version " + version + ", which is " + moment + ", and certified is " + synced + ": "
-                            + contents);
+                    () -> "the reader is at version " + version + ", state " + moment + ", but the synced state is "
+                            + synced + ": " + contents);
             try (Stave survivor = Engine.open(disk.afterCrash(CrashState.syncedOnly()), OPTIONS, true)) {
                 assertTrue(
                         latestMomentThatIs(contents(survivor)) >= firstMomentThatIs(contents, version),
-                        "a power cut takes back what was shown");
+                        "a power failure loses data that was visible");
             }
         }
 
@@ -249,7 +250,8 @@ class ReadViewProperties {
             writer.close();
             for (TrackedReader shown : readers) {
                 shown.reader.refresh();
-                assertEquals(last(), latestMomentThatIs(contents(shown.reader)), "a closed store is shown whole");
+                assertEquals(
+                        last(), latestMomentThatIs(contents(shown.reader)), "all writes of a closed store are visible");
                 shown.reader.close();
             }
             assertEquals(

@@ -38,7 +38,7 @@ public final class RealModelDisk implements ModelDisk {
     }
 
     @Override
-    public boolean keepsWhatWasAppended() {
+    public boolean keepsAppendedData() {
         return true;
     }
 
@@ -53,7 +53,7 @@ public final class RealModelDisk implements ModelDisk {
     }
 
     @Override
-    public void failNoWrite() {
+    public void clearWriteFault() {
         // Writes never fail here.
     }
 

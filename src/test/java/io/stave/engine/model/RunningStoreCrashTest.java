@@ -73,8 +73,8 @@ class RunningStoreCrashTest {
             long writersSeed = random.nextLong();
             Background<Boolean> writer =
                     Background.start(() -> write(store, writes, new SplittableRandom(writersSeed), over));
-            boolean byHand = random.nextBoolean();
-            Background<Boolean> merger = Background.start(() -> merge(store, byHand, over));
+            boolean manual = random.nextBoolean();
+            Background<Boolean> merger = Background.start(() -> merge(store, manual, over));
             try {
                 for (int i = 0; i < CRASHES && !writer.done(); i++) {
                     LockSupport.parkNanos(random.nextInt(40_000_000)); // crash at a random moment
@@ -103,8 +103,8 @@ class RunningStoreCrashTest {
         }
     }
 
-    private static void merge(Stave store, boolean byHand, AtomicBoolean over) {
-        while (byHand && !over.get()) {
+    private static void merge(Stave store, boolean manual, AtomicBoolean over) {
+        while (manual && !over.get()) {
             store.merge();
             LockSupport.parkNanos(ThreadLocalRandom.current().nextInt(1, 5_000_000));
         }
@@ -167,7 +167,8 @@ class RunningStoreCrashTest {
         }
         assertTrue(
                 writes.everHeld(found, least),
-                () -> "no moment from change " + least + " of " + writes.count() + " had " + Arrays.toString(found));
+                () -> "no state since change " + least + " of " + writes.count() + " matches "
+                        + Arrays.toString(found));
     }
 
     /** The changes that the single writer has started, in order, and how many are known to be synced. */

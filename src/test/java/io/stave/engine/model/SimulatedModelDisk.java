@@ -65,7 +65,7 @@ public final class SimulatedModelDisk implements ModelDisk {
     }
 
     @Override
-    public boolean keepsWhatWasAppended() {
+    public boolean keepsAppendedData() {
         return false;
     }
 
@@ -82,7 +82,7 @@ public final class SimulatedModelDisk implements ModelDisk {
     }
 
     @Override
-    public void failNoWrite() {
+    public void clearWriteFault() {
         directory.heal();
     }
 
@@ -101,12 +101,12 @@ public final class SimulatedModelDisk implements ModelDisk {
         } catch (StaveException e) {
             // The disk is dead.
         }
-        assertEquals(List.of(), directory.leaks(), "what a closed store has not given back");
+        assertEquals(List.of(), directory.leaks(), "resources leaked by the closed store");
     }
 
     @Override
     public void closed(long seed) {
-        assertEquals(List.of(), directory.leaks(), "what a closed store has not given back");
+        assertEquals(List.of(), directory.leaks(), "resources leaked by the closed store");
         directory = directory.crash(CrashState.random(seed));
     }
 

@@ -79,7 +79,7 @@ final class SnapshotModel {
         void walkOn(int steps) {
             for (int i = 0; i < steps; i++) {
                 if (!walk.hasNext()) {
-                    assertEquals(expected, new TreeMap<>(seen), "a walk in steps");
+                    assertEquals(expected, new TreeMap<>(seen), "incremental scan");
                     walk.close();
                     seen.clear();
                     walk = snapshot.entries();
@@ -149,7 +149,7 @@ final class SnapshotModel {
         try (Snapshot.Cursor<Entry> entries = snapshot.entries(prefix)) {
             entries.forEachRemaining(entry -> assertNull(
                     all.put(ByteBuffer.wrap(entry.key()), new ModelValue(entry.version(), entry.value())),
-                    "a key is shown once"));
+                    "each key is returned once"));
         }
         return all;
     }
@@ -340,7 +340,7 @@ final class SnapshotModel {
         clock.set(1);
         values.entrySet().removeIf(entry -> {
             boolean gone = !store.contains(entry.getKey().array());
-            assertTrue(!gone || entry.getValue().expiry <= present, "what has not expired stays");
+            assertTrue(!gone || entry.getValue().expiry <= present, "unexpired keys remain");
             return gone && entry.getValue().expiry > 1;
         });
         clock.set(present);

@@ -42,7 +42,7 @@ class SnapshotModelProperties {
             long segments = directory.list().stream()
                     .filter(name -> name.endsWith(".seg"))
                     .count();
-            assertEquals(store.stats().segments().size(), segments, "what closed snapshots had pinned is gone");
+            assertEquals(store.stats().segments().size(), segments, "files pinned by closed snapshots are deleted");
         }
         assertEquals(List.of(), directory.leaks());
     }

@@ -94,7 +94,7 @@ public final class StoreModel {
 
     void advance(int millis) {
         clock.advance(millis);
-        history.clockWentOn();
+        history.clockAdvanced();
     }
 
     /** Sets the clock back. Expired values may or may not reappear, but older values must not. */
@@ -122,7 +122,7 @@ public final class StoreModel {
         if (held == null) {
             assertEquals(Stave.NO_VERSION, store.setExpiry(Keys.key(key), expiry, mode.options()));
         } else {
-            answer(key, held.value(), life, mode, () -> store.setExpiry(Keys.key(key), expiry, mode.options()));
+            applyWrite(key, held.value(), life, mode, () -> store.setExpiry(Keys.key(key), expiry, mode.options()));
         }
     }
 
@@ -130,7 +130,7 @@ public final class StoreModel {
 
     void put(int key, int length, int life, Mode mode) {
         byte[] value = nextValue(length);
-        answer(key, value, life, mode, () -> store.put(Keys.key(key), value, options(mode, life)));
+        applyWrite(key, value, life, mode, () -> store.put(Keys.key(key), value, options(mode, life)));
     }
 
     /**
@@ -150,9 +150,9 @@ public final class StoreModel {
             if (!crashing && !(e instanceof StoreIOException)) {
                 throw e;
             }
-            history.unanswered(key, value);
+            history.unacknowledged(key, value);
         } finally {
-            disk.failNoWrite();
+            disk.clearWriteFault();
         }
     }
 
@@ -161,14 +161,14 @@ public final class StoreModel {
         ByteBuffer keyBuffer = ByteBuffer.allocateDirect(700).put(Keys.key(key)).flip();
         ByteBuffer valueBuffer =
                 ByteBuffer.allocate(length + 3).position(3).put(value).position(3);
-        answer(key, value, life, mode, () -> store.put(keyBuffer, valueBuffer, options(mode, life)));
+        applyWrite(key, value, life, mode, () -> store.put(keyBuffer, valueBuffer, options(mode, life)));
     }
 
     void delete(int key, Mode mode) {
         if (history.version(key) == 0) {
             assertEquals(Stave.NO_VERSION, store.delete(Keys.key(key), mode.options()));
         } else {
-            answer(key, null, 0, mode, () -> store.delete(Keys.key(key), mode.options()));
+            applyWrite(key, null, 0, mode, () -> store.delete(Keys.key(key), mode.options()));
         }
     }
 
@@ -177,7 +177,7 @@ public final class StoreModel {
         if (history.version(key) != 0) {
             assertEquals(Stave.NO_VERSION, store.putIfAbsent(Keys.key(key), value, options(mode, life)));
         } else {
-            answer(key, value, life, mode, () -> store.putIfAbsent(Keys.key(key), value, options(mode, life)));
+            applyWrite(key, value, life, mode, () -> store.putIfAbsent(Keys.key(key), value, options(mode, life)));
         }
     }
 
@@ -186,7 +186,7 @@ public final class StoreModel {
         long version = history.version(key);
         if (right) {
             WriteOptions options = options(mode, life);
-            answer(key, value, life, mode, () -> store.compareAndSet(Keys.key(key), version, value, options));
+            applyWrite(key, value, life, mode, () -> store.compareAndSet(Keys.key(key), version, value, options));
         } else {
             assertEquals(Stave.NO_VERSION, store.compareAndSet(Keys.key(key), version + 1, value, mode.options()));
         }
@@ -195,7 +195,7 @@ public final class StoreModel {
     void deleteVersion(int key, boolean right, Mode mode) {
         long version = history.version(key);
         if (right && version != 0) {
-            answer(key, null, 0, mode, () -> store.delete(Keys.key(key), version, mode.options()));
+            applyWrite(key, null, 0, mode, () -> store.delete(Keys.key(key), version, mode.options()));
         } else {
             assertEquals(Stave.NO_VERSION, store.delete(Keys.key(key), version + 1, mode.options()));
         }
@@ -216,9 +216,9 @@ public final class StoreModel {
             int key = keys.get(i);
             byte[] value = values.get(i);
             if (value == null && history.version(key) == 0) {
-                answerWithoutVersion(() -> joined(future));
+                assertWriteHasNoEffect(() -> joined(future));
             } else {
-                answer(key, value, value == null ? 0 : life, mode, () -> joined(future));
+                applyWrite(key, value, value == null ? 0 : life, mode, () -> joined(future));
             }
         }
     }
@@ -233,7 +233,7 @@ public final class StoreModel {
         }
     }
 
-    private void answerWithoutVersion(Call call) {
+    private void assertWriteHasNoEffect(Call call) {
         try {
             assertEquals(Stave.NO_VERSION, sealingIfForced(Mode.SYNC, call));
         } catch (StaveException e) {
@@ -285,7 +285,7 @@ public final class StoreModel {
             return result[0].firstVersion();
         };
         if (keys.isEmpty() || !right) {
-            answerWithoutVersion(call);
+            assertWriteHasNoEffect(call);
             BatchResult expected = new BatchResult(keys.isEmpty(), keys.isEmpty() ? BatchResult.NONE : 1, 0, 0);
             assertTrue(crashing || expected.equals(result[0]), () -> "expected " + expected + ", was " + result[0]);
             return;
@@ -297,7 +297,7 @@ public final class StoreModel {
             if (!crashing) {
                 throw e;
             }
-            history.unanswered(changes);
+            history.unacknowledged(changes);
             return;
         }
         assertEquals(new BatchResult(true, BatchResult.NONE, version, keys.size()), result[0]);
@@ -317,7 +317,7 @@ public final class StoreModel {
     }
 
     /** Runs a write that must be applied, unless the disk crashes, in which case it may have been. */
-    private void answer(int key, byte @Nullable [] value, int life, Mode mode, Call call) {
+    private void applyWrite(int key, byte @Nullable [] value, int life, Mode mode, Call call) {
         long version;
         try {
             version = sealingIfForced(mode, call);
@@ -325,7 +325,7 @@ public final class StoreModel {
             if (!crashing) {
                 throw e;
             }
-            history.unanswered(key, value, expiry(life));
+            history.unacknowledged(key, value, expiry(life));
             return;
         }
         history.applied(key, value, expiry(life), version);
@@ -395,7 +395,7 @@ public final class StoreModel {
             long dead =
                     plan.inputs().stream().mapToLong(SegmentStats::deadBytes).sum();
             String text = plan.toString();
-            assertEquals(0, dead, () -> "a merge leaves nothing dead: " + text);
+            assertEquals(0, dead, () -> "a full merge leaves no garbage: " + text);
             long tombstones = store.stats().space().tombstoneBytes();
             MergeReport report = store.merge();
             merged(report);
@@ -463,7 +463,7 @@ public final class StoreModel {
     }
 
     void crash(long seed) throws IOException {
-        if (disk.keepsWhatWasAppended()) {
+        if (disk.keepsAppendedData()) {
             history.allDurable();
         }
         disk.crash(store, seed);
@@ -504,7 +504,7 @@ public final class StoreModel {
     /** Kills the process, then crashes the machine after the given number of recovery operations. */
     void killAndCrashInRecovery(int operations, long seed) throws IOException {
         disk.kill(store);
-        if (disk.keepsWhatWasAppended()) {
+        if (disk.keepsAppendedData()) {
             history.allDurable();
             recover();
         } else {
@@ -559,7 +559,8 @@ public final class StoreModel {
         assertInOrder(expected, store.range(null, null));
         Map<Integer, ModelValue> hidden = history.hidden();
         long unseen = store.stats().keys() - expected.size();
-        assertTrue(unseen >= 0 && unseen <= hidden.size(), () -> unseen + " keys too many, hidden are " + hidden);
+        assertTrue(
+                unseen >= 0 && unseen <= hidden.size(), () -> unseen + " extra keys; the expired keys are " + hidden);
         long live = 0;
         long mayLive = 0;
         List<byte[]> keys = new ArrayList<>();
@@ -572,7 +573,7 @@ public final class StoreModel {
             mayLive += length(key, hidden.get(i));
         }
         long unseenBytes = store.stats().space().liveBytes() - live;
-        assertTrue(unseenBytes <= mayLive, () -> unseenBytes + " bytes too many live");
+        assertTrue(unseenBytes <= mayLive, () -> unseenBytes + " extra live bytes");
         assertTrue(compresses() || (unseenBytes >= 0 && unseen == 0 == (unseenBytes == 0)));
         List<byte @Nullable []> values = store.getAll(keys);
         for (int i = 0; i < Keys.COUNT; i++) {

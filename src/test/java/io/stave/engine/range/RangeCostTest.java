@@ -48,7 +48,7 @@ class RangeCostTest {
     }
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 

@@ -33,7 +33,7 @@ class RangeFailureTest {
     private final SimulatedDirectory disk = new SimulatedDirectory();
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -130,6 +130,6 @@ class RangeFailureTest {
             }
             assertEquals(List.of(), each.leaks());
         }
-        assertTrue(failed < 60, "a hint that cannot be read is made up for");
+        assertTrue(failed < 60, "the scan falls back to the segment if a hint is unreadable");
     }
 }

@@ -118,14 +118,14 @@ class RangeProperties {
             }
             for (String name : disk.list()) {
                 if (name.endsWith(".hint")) {
-                    spoil(name);
+                    corrupt(name);
                 }
             }
             store = Engine.open(disk, OPTIONS.clock(clock), true);
             openSnapshot();
         }
 
-        private void spoil(String name) throws IOException {
+        private void corrupt(String name) throws IOException {
             switch (random.nextInt(6)) {
                 case 0 -> disk.delete(name);
                 case 1 -> {

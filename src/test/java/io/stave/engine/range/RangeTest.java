@@ -42,12 +42,12 @@ class RangeTest {
     private final Stave store = Engine.open(disk, OPTIONS, true);
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
     @AfterEach
-    void everythingIsGivenBack() {
+    void assertNoLeaks() {
         store.close();
         assertEquals(List.of(), disk.leaks());
     }

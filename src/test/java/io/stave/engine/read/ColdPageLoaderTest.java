@@ -54,17 +54,17 @@ class ColdPageLoaderTest {
     /** A mapping whose page residency the test controls. */
     private static final class Pages implements Mapping {
         boolean resident = true;
-        int asked;
+        int residencyChecks;
 
         @Override
         public boolean resident(int offset, int length) {
-            asked++;
+            residencyChecks++;
             return resident;
         }
 
         @Override
         public ByteBuffer buffer() {
-            throw new AssertionError("nobody is to read here");
+            throw new AssertionError("unexpected access to the mapping");
         }
 
         @Override
@@ -74,7 +74,7 @@ class ColdPageLoaderTest {
 
         @Override
         public ByteBuffer lend(int offset, int length) {
-            throw new AssertionError("nobody is to read here");
+            throw new AssertionError("unexpected access to the mapping");
         }
 
         @Override
@@ -103,9 +103,9 @@ class ColdPageLoaderTest {
     @Test
     void pageCacheIsRarelyCheckedWhenAllRecordsAreCached() {
         read(ColdPageLoader.FIRST_CHECKS);
-        assertEquals(ColdPageLoader.FIRST_CHECKS, pages.asked, "at first it does not know");
+        assertEquals(ColdPageLoader.FIRST_CHECKS, pages.residencyChecks, "the first reads are all checked");
         read(10 * ColdPageLoader.SAMPLE_PERIOD);
-        assertEquals(ColdPageLoader.FIRST_CHECKS + 10, pages.asked);
+        assertEquals(ColdPageLoader.FIRST_CHECKS + 10, pages.residencyChecks);
         assertEquals(0, directory.count(FileOp.OPEN, name -> true));
     }
 
@@ -118,13 +118,13 @@ class ColdPageLoaderTest {
     }
 
     /** Asserts that the next {@code times} reads are all checked, and that only sampling follows. */
-    private void assertWaryFor(int times) {
+    private void assertResidencyChecks(int times) {
         pages.resident = true;
-        pages.asked = 0;
+        pages.residencyChecks = 0;
         read(times);
-        assertEquals(times, pages.asked);
+        assertEquals(times, pages.residencyChecks);
         read(ColdPageLoader.SAMPLE_PERIOD);
-        assertTrue(pages.asked <= times + 1, () -> (pages.asked - times) + " more");
+        assertTrue(pages.residencyChecks <= times + 1, () -> (pages.residencyChecks - times) + " more");
     }
 
     private void readUntilOneIsFoundCold() {
@@ -133,28 +133,28 @@ class ColdPageLoaderTest {
         for (int i = 0; i < ColdPageLoader.SAMPLE_PERIOD && reads.size() == found; i++) {
             read(1);
         }
-        assertEquals(found + 2, reads.size(), "found by the one that is looked at");
+        assertEquals(found + 2, reads.size(), "the sampled read detects the cache miss");
     }
 
     @Test
     void sampledCacheMissEnablesTheMaximumResidencyChecks() {
         read(ColdPageLoader.FIRST_CHECKS);
         readUntilOneIsFoundCold();
-        assertWaryFor(ColdPageLoader.MAX_CHECKS);
+        assertResidencyChecks(ColdPageLoader.MAX_CHECKS);
     }
 
     @Test
     void eachCacheMissAddsAFixedNumberOfResidencyChecks() {
         pages.resident = false;
         read(3);
-        assertWaryFor(ColdPageLoader.FIRST_CHECKS + 3 * ColdPageLoader.CHECKS_AFTER_COLD);
+        assertResidencyChecks(ColdPageLoader.FIRST_CHECKS + 3 * ColdPageLoader.CHECKS_AFTER_COLD);
     }
 
     @Test
     void residencyChecksAfterCacheMissesAreCapped() {
         pages.resident = false;
         read(1000);
-        assertWaryFor(ColdPageLoader.MAX_CHECKS);
+        assertResidencyChecks(ColdPageLoader.MAX_CHECKS);
     }
 
     /** A thread that went back to sampling between them would miss hundreds for each one it found. */
@@ -184,7 +184,7 @@ class ColdPageLoaderTest {
     void prefetchStopsAtEndOfFile() {
         pages.resident = false;
         cold.before(directory, segment, LENGTH - 10, 20);
-        assertEquals(4, reads.size(), "what there was, and the end");
+        assertEquals(4, reads.size(), "one read for the remaining bytes, and one for end of file");
     }
 
     @Test
@@ -192,10 +192,10 @@ class ColdPageLoaderTest {
         pages.resident = false;
         directory.fail(FileOp.READ, name -> true, new IOException("Input/output error"));
         read(1);
-        assertEquals(1, pages.asked);
+        assertEquals(1, pages.residencyChecks);
         directory.fail(FileOp.OPEN, name -> true, new IOException("Too many open files"));
         read(1);
-        assertEquals(2, pages.asked, "it goes on asking");
+        assertEquals(2, pages.residencyChecks, "residency checks continue");
     }
 
     @Test
@@ -207,7 +207,7 @@ class ColdPageLoaderTest {
             }
         });
         read(2 * ColdPageLoader.SAMPLE_PERIOD);
-        assertEquals(1, pages.asked);
+        assertEquals(1, pages.residencyChecks);
         assertEquals(1, directory.count(FileOp.OPEN, name -> true));
         assertEquals(List.of(), disk.leaks());
     }
@@ -302,20 +302,19 @@ class ColdPageLoaderTest {
         byte[] bytes = new byte[32 << 20];
         new Random(1).nextBytes(bytes);
         Files.write(path.resolve(segment.name()), bytes);
-        assumeTrue(evict(path.resolve(segment.name())), "there is no dd that takes a file out of memory");
+        assumeTrue(evict(path.resolve(segment.name())), "requires a dd that can evict a file from the page cache");
         try (StoreDirectory real = RealDirectory.open(path);
                 ReadableFile file = real.open(segment.name())) {
             Mapping mapping = file.map(bytes.length);
             try {
                 int at = 16 << 20;
                 assumeFalse(
-                        mapping.resident(at, 1000),
-                        "this file system or platform does not tell, or keeps all in memory");
+                        mapping.resident(at, 1000), "this platform does not report residency or does not evict pages");
                 Segment there = Segment.sealed(LogFile.STORE, 1, mapping, bytes.length, 0, 1, 1, false);
                 cold.before(real, there, at, 1000);
                 assertTrue(mapping.resident(at, 1000));
-                assertFalse(mapping.resident(at - (64 << 10), 1000), "nothing in front of it");
-                assertFalse(mapping.resident(at + (64 << 10), 1000), "nothing behind it");
+                assertFalse(mapping.resident(at - (64 << 10), 1000), "no earlier page is loaded");
+                assertFalse(mapping.resident(at + (64 << 10), 1000), "no later page is loaded");
             } finally {
                 mapping.release();
             }

@@ -88,7 +88,7 @@ class ReadPathTest {
             assertEquals(ByteOrder.BIG_ENDIAN, value.order());
             assertEquals(0, value.position());
             assertEquals(VALUE.length, value.limit());
-            assertEquals(VALUE.length, value.capacity(), "nothing beside the value can be reached");
+            assertEquals(VALUE.length, value.capacity(), "the buffer exposes only the value");
             assertThrows(ReadOnlyBufferException.class, () -> value.put(0, (byte) 1));
             return UTF_8.decode(value).toString();
         });
@@ -107,7 +107,7 @@ class ReadPathTest {
     @Test
     void callbackExceptionPropagatesWithoutLeak() {
         store.put(KEY, VALUE);
-        IllegalStateException thrown = new IllegalStateException("of a test");
+        IllegalStateException thrown = new IllegalStateException("injected");
         for (int i = 0; i < 3; i++) {
             IllegalStateException caught = assertThrows(
                     IllegalStateException.class,
@@ -161,7 +161,7 @@ class ReadPathTest {
             long put = store.put(key(100 + i), VALUE);
             assertTrue(put > version);
             int rest = nested(i + 1);
-            assertArrayEquals(key(i), copy(value), "a read within a read disturbs nothing");
+            assertArrayEquals(key(i), copy(value), "a nested read does not affect the outer buffer");
             assertEquals(put, store.getEntry(key(100 + i)).version());
             return rest + i;
         });
@@ -328,7 +328,7 @@ class ReadPathTest {
             store.put(key(i), new byte[20_000]);
         }
         assertTrue(directory.count(FileOp.MAP, segment::equals) > mapped, "the segment has grown");
-        assertEquals(0, directory.count(FileOp.RELEASE, segment::equals), "somebody reads there");
+        assertEquals(0, directory.count(FileOp.RELEASE, segment::equals), "a reader is still using the old mapping");
         directory.open(gate);
         assertArrayEquals(VALUE, reader.join());
         Background.await(() -> directory.count(FileOp.RELEASE, segment::equals) > 0);

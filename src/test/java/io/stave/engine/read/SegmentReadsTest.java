@@ -65,7 +65,7 @@ class SegmentReadsTest {
         }
         assertEquals(0, reads());
         assertEquals(KEYS, store.stats().keys());
-        assertTrue(store.stats().space().deadBytes() > KEYS * 220, "the dead bytes are known all the same");
+        assertTrue(store.stats().space().deadBytes() > KEYS * 220, "dead bytes are counted without a read");
     }
 
     @Test
@@ -113,7 +113,7 @@ class SegmentReadsTest {
         store.getEntry(key(1));
         assertEquals(2, reads());
         store.read(key(1), (value, version) -> version);
-        assertEquals(4, reads(), "verified, then lent");
+        assertEquals(4, reads(), "verified, then passed to the callback");
     }
 
     /** The version is stored only in the record. */

@@ -115,7 +115,7 @@ class ReadOnlyRaceTest {
         try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
             assertHolds(50, reader);
         }
-        assertEquals(0, files.mappings(), "what the first attempt mapped was given back");
+        assertEquals(0, files.mappings(), "the mappings of the first attempt were released");
     }
 
     @Test
@@ -141,7 +141,7 @@ class ReadOnlyRaceTest {
         files.rule((act, name, position, length) -> {
             if (act == FileOp.OPEN && name.endsWith(".hint") && done.compareAndSet(false, true)) {
                 writer.merge();
-                Background.await(this::whatWasMergedIsGone);
+                Background.await(this::mergeInputsAreDeleted);
             }
         });
         try (ReadOnlyStave reader = ReadOnlyEngine.open(files, OPTIONS, false)) {
@@ -152,7 +152,7 @@ class ReadOnlyRaceTest {
     }
 
     /** The writer deletes the files in the background, once its own readers have left. */
-    private boolean whatWasMergedIsGone() {
+    private boolean mergeInputsAreDeleted() {
         try (Stream<Path> found = Files.list(path)) {
             long hints = found.filter(file -> file.toString().endsWith(".hint")).count();
             return hints <= writer.stats().segments().size();

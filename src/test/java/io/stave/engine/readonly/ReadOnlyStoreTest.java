@@ -122,7 +122,7 @@ class ReadOnlyStoreTest {
     void readOnlyStoreSeesLastWriteOnlyAfterItsSyncMarker() {
         put("a", "1");
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {
-            assertNull(get(reader, "a"), "nothing in the files tells that it was forced");
+            assertNull(get(reader, "a"), "no sync marker covers the write yet");
             assertEquals(Stave.NO_VERSION, reader.version());
             assertFalse(reader.refresh());
             put("b", "2");
@@ -218,7 +218,10 @@ class ReadOnlyStoreTest {
             Thread.onSpinWait(); // otherwise the merge rolls
         }
         writer.merge(List.of(1L));
-        assertEquals(SegmentStats.State.ACTIVE, writer.stats().segments().get(0).state(), "which holds the new one");
+        assertEquals(
+                SegmentStats.State.ACTIVE,
+                writer.stats().segments().get(0).state(),
+                "the active segment holds the new record");
         try (ReadOnlyStave reader = Stave.openReadOnly(path)) {
             assertEquals("new", get(reader, "k"));
         }
@@ -327,7 +330,7 @@ class ReadOnlyStoreTest {
             assertEquals(List.of(), files.toList());
         }
         Files.createFile(empty.resolve("0000000000000001.seg"));
-        assertThrows(CorruptionException.class, () -> Stave.openReadOnly(empty), "it has lost its MANIFEST");
+        assertThrows(CorruptionException.class, () -> Stave.openReadOnly(empty), "the MANIFEST is missing");
     }
 
     @Test
@@ -525,7 +528,7 @@ class ReadOnlyStoreTest {
             RecoveryReport report = reader.recoveryReport();
             assertTrue(report.clean());
             assertFalse(report.created());
-            assertEquals(1, report.segments(), "nothing is certified in the second one");
+            assertEquals(1, report.segments(), "the second segment has no synced data");
             assertEquals(0, report.segmentsSealed());
             assertEquals(2, report.recordsRecovered());
             assertEquals(List.of(), report.strayFilesDeleted());

@@ -26,7 +26,7 @@ class KeydirSwitchTest {
             Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 

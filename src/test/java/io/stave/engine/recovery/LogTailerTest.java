@@ -32,7 +32,7 @@ class LogTailerTest {
     private final SimulatedDirectory directory = new SimulatedDirectory();
 
     @BeforeEach
-    void somebodyWrites() throws IOException {
+    void holdWriterLock() throws IOException {
         assertNotNull(directory.tryLock("LOCK"));
     }
 
@@ -221,7 +221,7 @@ class LogTailerTest {
         int synced = file.end();
         file.syncMarker().put(3, "c", "3").damage(at + 21);
         long[] ends = ends(file);
-        assertArrayEquals(new long[] {synced}, ends, "the sync marker was found behind the damage");
+        assertArrayEquals(new long[] {synced}, ends, "the sync marker after the corruption was found");
         CorruptionException e = assertThrows(CorruptionException.class, () -> replay(0, ends[0]));
         assertEquals(file.name(), e.file());
         assertEquals(at, e.offset());
@@ -233,7 +233,7 @@ class LogTailerTest {
         file.raw(40, 0);
         int synced = file.end();
         file.syncMarker().put(3, "c", "3");
-        assertArrayEquals(new long[] {NOTHING}, ends(file), "the first zeros are taken for the end");
+        assertArrayEquals(new long[] {NOTHING}, ends(file), "the first zeros are treated as the end of the log");
         assertArrayEquals(new long[] {synced}, ends(true, file));
         assertThrows(CorruptionException.class, () -> replay(0, synced));
     }

@@ -52,7 +52,7 @@ class RecoveryTest {
     private static final WriteOptions UNSYNCED = WriteOptions.defaults().durability(Durability.OS);
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -304,7 +304,7 @@ class RecoveryTest {
             segments = report.segments();
             assertEquals(segments, report.segmentsScanned());
             assertTrue(report.bytesScanned() > 0);
-            assertEquals(List.of(), report.hintsRejected(), "a hint that is not there cannot be bad");
+            assertEquals(List.of(), report.hintsRejected(), "a missing hint does not count as rejected");
             assertEquals(before, StoreModel.contents(store));
         }
         directory = directory.afterCrash(CrashState.everything());

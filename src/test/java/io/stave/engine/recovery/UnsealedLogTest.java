@@ -242,7 +242,7 @@ class UnsealedLogTest {
         int forced = first.end();
         first.put(2, "b", "2").damage(forced + 1).saveTo(directory);
         log.walk(List.of(first.active().withForced(forced)));
-        assertEquals(1, log.cuts().size(), "behind it there may be a tear");
+        assertEquals(1, log.cuts().size(), "a torn write is allowed beyond the synced length");
         int end = first.end();
         CorruptionException e = assertThrows(
                 CorruptionException.class, () -> log.walk(List.of(first.active().withForced(end))));

@@ -71,6 +71,7 @@ class OrphanedBlobsTest {
         assertEquals(before.stream().filter(name -> !name.equals(orphan)).toList(), blobs(path));
         String file = Files.readString(quarantine.resolve(orphan), StandardCharsets.ISO_8859_1);
         assertTrue(
-                file.contains(new String(value(1), StandardCharsets.ISO_8859_1)), "the value is in there, as it was");
+                file.contains(new String(value(1), StandardCharsets.ISO_8859_1)),
+                "the quarantined file contains the value");
     }
 }

@@ -105,7 +105,7 @@ class RepairConcurrencyTest {
             put(8); // carries the sync marker for the previous write
         });
         assertEquals(List.of(), Repair.plan(files).damages());
-        assertEquals(1, writer.stats().segments().size(), "nothing was rolled, or the segment would be another one");
+        assertEquals(1, writer.stats().segments().size(), "precondition: the segment did not roll");
         assertTrue(times.get() > 0);
     }
 

@@ -72,10 +72,10 @@ class RepairLogTest {
         assertThrows(CorruptionException.class, () -> Stave.open(store, MANUAL).close());
         RepairPlan dry = Repair.plan(store);
         RepairPlan done = Repair.run(store, plan -> {});
-        assertEquals(dry.damages(), done.damages(), "a dry run says what is done");
+        assertEquals(dry.damages(), done.damages(), "the dry run matches the repair");
         String keys = keys(store);
         long kept = done.damages().stream().mapToLong(Damage::kept).sum();
-        assertEquals(kept, keys.isEmpty() ? 0 : keys.split(" ").length, "what was said to be kept");
+        assertEquals(kept, keys.isEmpty() ? 0 : keys.split(" ").length, "the reported number of kept records");
         return keys;
     }
 

@@ -157,11 +157,12 @@ class HintBuilderTest {
         }
         file.saveTo(directory);
         new HintBuilder(directory, HASH).build(file.sealed(), 1, none());
-        long grown = directory.mostMemory();
+        long grown = directory.peakMemory();
         assertTrue(grown > 0 && grown < 64 * keys, "grown to " + grown);
         directory.delete(HintFile.name(1));
         new HintBuilder(directory, HASH).build(file.sealed(), Long.MAX_VALUE, none());
-        assertTrue(directory.mostMemory() < 24 << 20, "expected too much: " + directory.mostMemory());
+        assertTrue(
+                directory.peakMemory() < 24 << 20, "allocated too much for an overestimate: " + directory.peakMemory());
     }
 
     private HintBuffer none() {
@@ -185,7 +186,7 @@ class HintBuilderTest {
         Random random = new Random(9);
         for (int round = 1; round <= 20; round++) {
             LogFile file = new LogFile(round, 1);
-            HintBuffer notes = new HintBuffer(directory);
+            HintBuffer hintBuffer = new HintBuffer(directory);
             int records = 1 + random.nextInt(3000);
             for (int i = 1; i <= records; i++) {
                 String key = "key " + random.nextInt(1000);
@@ -196,18 +197,18 @@ class HintBuilderTest {
                 } else {
                     file.tombstone(i, key);
                 }
-                note(notes, put ? 1 : 2, i, at, file.end() - at, key);
+                note(hintBuffer, put ? 1 : 2, i, at, file.end() - at, key);
             }
             byte[] expected = directory.content(HintFile.name(build(file).id()));
             directory.delete(file.name());
             directory.delete(HintFile.name(round));
-            new HintBuilder(directory, HASH).build(file.sealed(), records, notes);
+            new HintBuilder(directory, HASH).build(file.sealed(), records, hintBuffer);
             assertArrayEquals(expected, directory.content(HintFile.name(round)), "round " + round);
-            assertThrows(
-                    IOException.class, () -> new HintBuilder(directory, HASH).build(file.sealed(), records + 1, notes));
-            notes.close();
-            assertThrows(
-                    IOException.class, () -> new HintBuilder(directory, HASH).build(file.sealed(), records, notes));
+            assertThrows(IOException.class, () -> new HintBuilder(directory, HASH)
+                    .build(file.sealed(), records + 1, hintBuffer));
+            hintBuffer.close();
+            assertThrows(IOException.class, () -> new HintBuilder(directory, HASH)
+                    .build(file.sealed(), records, hintBuffer));
         }
         assertEquals(List.of(), directory.leaks());
     }
@@ -219,18 +220,18 @@ class HintBuilderTest {
         int third = file.end();
         file.put(3, "a", "3");
         byte[] expected = directory.content(HintFile.name(build(file).id()));
-        HintBuffer notes = new HintBuffer(directory);
-        note(notes, 1, 1, 64, 22, "a");
-        note(notes, 1, 2, 86, 22, "b");
-        note(notes, 1, 3, third, 22, "a");
-        notes.supersede(64);
+        HintBuffer hintBuffer = new HintBuffer(directory);
+        note(hintBuffer, 1, 1, 64, 22, "a");
+        note(hintBuffer, 1, 2, 86, 22, "b");
+        note(hintBuffer, 1, 3, third, 22, "a");
+        hintBuffer.supersede(64);
         directory.delete(HintFile.name(1));
-        new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 3, notes);
+        new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 3, hintBuffer);
         assertArrayEquals(expected, directory.content(HintFile.name(1)));
-        notes.close();
-        notes.supersede(86);
+        hintBuffer.close();
+        hintBuffer.supersede(86);
         directory.delete(HintFile.name(1));
-        new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 3, notes);
+        new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 3, hintBuffer);
         assertArrayEquals(expected, directory.content(HintFile.name(1)));
         assertEquals(List.of(), directory.leaks());
     }
@@ -243,59 +244,59 @@ class HintBuilderTest {
         file.put(2, "a", "2");
         byte[] key = {'a'};
         for (boolean expires : new boolean[] {true, false}) {
-            HintBuffer notes = new HintBuffer(directory);
-            notes.add(expires ? 1 : 2, expires ? 1 : 0, 1, 64, 22, 5, ByteBuffer.wrap(key), 0, 1);
-            notes.add(1, 0, 2, second, 22, 0, ByteBuffer.wrap(key), 0, 1);
-            new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 2, notes);
+            HintBuffer hintBuffer = new HintBuffer(directory);
+            hintBuffer.add(expires ? 1 : 2, expires ? 1 : 0, 1, 64, 22, 5, ByteBuffer.wrap(key), 0, 1);
+            hintBuffer.add(1, 0, 2, second, 22, 0, ByteBuffer.wrap(key), 0, 1);
+            new HintBuilder(directory, HASH).buildOfLog(file.sealed(), 2, hintBuffer);
             assertEquals(Map.of("a", "2 at " + second + ", 22"), entries(file.sealed()), "expires: " + expires);
             directory.delete(HintFile.name(1));
-            notes.close();
+            hintBuffer.close();
         }
     }
 
     @Test
     void hintBufferIsDiscardedIfOverwriteTrackingCannotAllocate() {
-        HintBuffer notes = new HintBuffer(directory);
-        note(notes, 1, 1, 64, 24, "a");
+        HintBuffer hintBuffer = new HintBuffer(directory);
+        note(hintBuffer, 1, 1, 64, 24, "a");
         directory.failAt(1, Fault.EIO);
-        notes.supersede(64);
-        assertFalse(notes.holdsAll(1));
+        hintBuffer.supersede(64);
+        assertFalse(hintBuffer.holdsAll(1));
         assertEquals(List.of(), directory.leaks());
     }
 
-    private static void note(HintBuffer notes, int kind, long sequence, int at, int length, String key) {
+    private static void note(HintBuffer hintBuffer, int kind, long sequence, int at, int length, String key) {
         byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
-        notes.add(kind, 0, sequence, at, length, 0, ByteBuffer.wrap(bytes), 0, bytes.length);
+        hintBuffer.add(kind, 0, sequence, at, length, 0, ByteBuffer.wrap(bytes), 0, bytes.length);
     }
 
     @Test
     void hintBufferIsDiscardedAboveItsMemoryLimit() {
-        HintBuffer notes = new HintBuffer(directory);
+        HintBuffer hintBuffer = new HintBuffer(directory);
         String key = "k".repeat(60_000);
         int fit = 2 * HintBuffer.MAX_BYTES / (128 << 10); // two per chunk
         for (int i = 1; i <= fit; i++) {
-            note(notes, 1, i, 64, 60_020, key);
+            note(hintBuffer, 1, i, 64, 60_020, key);
         }
-        assertTrue(notes.holdsAll(fit));
-        note(notes, 1, fit + 1, 64, 60_020, key);
-        assertFalse(notes.holdsAll(fit + 1));
-        assertFalse(notes.holdsAll(fit));
-        assertFalse(notes.holdsAll(0));
+        assertTrue(hintBuffer.holdsAll(fit));
+        note(hintBuffer, 1, fit + 1, 64, 60_020, key);
+        assertFalse(hintBuffer.holdsAll(fit + 1));
+        assertFalse(hintBuffer.holdsAll(fit));
+        assertFalse(hintBuffer.holdsAll(0));
         assertEquals(List.of(), directory.leaks());
-        note(notes, 1, fit + 2, 64, 60_020, "b");
-        assertFalse(notes.holdsAll(1), "of the last one only");
+        note(hintBuffer, 1, fit + 2, 64, 60_020, "b");
+        assertFalse(hintBuffer.holdsAll(1), "the buffer holds only the last entry");
         assertEquals(List.of(), directory.leaks());
     }
 
     @Test
     void hintBufferIsDiscardedIfAllocationFails() {
-        HintBuffer notes = new HintBuffer(directory);
+        HintBuffer hintBuffer = new HintBuffer(directory);
         directory.failAt(1, Fault.EIO);
-        note(notes, 1, 1, 64, 24, "a");
-        assertFalse(notes.holdsAll(1));
-        note(notes, 1, 2, 88, 24, "a");
-        assertFalse(notes.holdsAll(2));
-        assertFalse(notes.holdsAll(1));
+        note(hintBuffer, 1, 1, 64, 24, "a");
+        assertFalse(hintBuffer.holdsAll(1));
+        note(hintBuffer, 1, 2, 88, 24, "a");
+        assertFalse(hintBuffer.holdsAll(2));
+        assertFalse(hintBuffer.holdsAll(1));
         assertEquals(List.of(), directory.leaks());
     }
 
@@ -303,23 +304,23 @@ class HintBuilderTest {
     @Test
     void hintBufferIsDiscardedOnOutOfMemoryError() {
         GateDirectory full = new GateDirectory(directory);
-        HintBuffer notes = new HintBuffer(full);
+        HintBuffer hintBuffer = new HintBuffer(full);
         String key = "k".repeat(60_000);
-        note(notes, 1, 1, 64, 60_020, key);
-        note(notes, 1, 2, 64, 60_020, key);
+        note(hintBuffer, 1, 1, 64, 60_020, key);
+        note(hintBuffer, 1, 2, 64, 60_020, key);
         full.rule((act, name, position, length) -> {
             if (act == GateDirectory.FileOp.ALLOCATE) {
                 throw new OutOfMemoryError("for this test");
             }
         });
-        assertTrue(notes.holdsAll(2));
+        assertTrue(hintBuffer.holdsAll(2));
         try {
-            note(notes, 1, 3, 64, 60_020, key);
+            note(hintBuffer, 1, 3, 64, 60_020, key);
         } catch (OutOfMemoryError e) {
-            throw new AssertionError("they are advice", e);
+            throw new AssertionError("failure of the optional hint buffer must not propagate", e);
         }
-        assertFalse(notes.holdsAll(3));
-        assertFalse(notes.holdsAll(2));
+        assertFalse(hintBuffer.holdsAll(3));
+        assertFalse(hintBuffer.holdsAll(2));
         assertEquals(0, full.mappings());
     }
 
@@ -360,7 +361,7 @@ class HintBuilderTest {
             assertFalse(directory.exists(HintFile.temporaryName(1)));
             assertEquals(List.of(), directory.leaks());
         } while (!made);
-        assertEquals(5, stopped, "two records, looked at twice");
+        assertEquals(5, stopped, "two records, two passes");
     }
 
     @Test

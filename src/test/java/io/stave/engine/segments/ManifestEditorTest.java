@@ -68,7 +68,7 @@ class ManifestEditorTest {
         int before = directory.operations();
         manifestEditor.newFileId();
         manifestEditor.newFileId();
-        assertEquals(before, directory.operations(), "two were reserved already");
+        assertEquals(before, directory.operations(), "two ids were already reserved");
         manifestEditor.newFileId();
         int after = directory.operations();
         assertTrue(after > before);
@@ -144,11 +144,11 @@ class ManifestEditorTest {
                         ListedSegment.active(LogFile.STORE, 3, 30)),
                 onDisk().segments());
         manifestEditor.addActive(4, 40);
-        assertEquals(700, onDisk().segments().get(0).length(), "what was forced stays so");
+        assertEquals(700, onDisk().segments().get(0).length(), "the synced length never decreases");
         ListedSegment sealed = ListedSegment.sealed(LogFile.STORE, 2, 800, 44, 21, 29);
         manifestEditor.seal(sealed);
         manifestEditor.merged(List.of(), List.of(), Map.of(2L, 750L));
-        assertEquals(sealed, onDisk().segments().get(0), "a sealed one is what it is");
+        assertEquals(sealed, onDisk().segments().get(0), "a sealed segment's entry is unchanged");
     }
 
     @Test
@@ -166,7 +166,7 @@ class ManifestEditorTest {
         assertThrows(StoreFullException.class, () -> manifestEditor.addActive(1, 10));
         assertFalse(health.failed());
         assertEquals(List.of(), onDisk().segments());
-        assertFalse(directory.exists(ManifestFile.TEMPORARY_NAME), "what was written of it takes no room");
+        assertFalse(directory.exists(ManifestFile.TEMPORARY_NAME), "the partial file is deleted");
         manifestEditor.addActive(2, 10);
         assertEquals(List.of(ListedSegment.active(LogFile.STORE, 2, 10)), onDisk().segments());
     }

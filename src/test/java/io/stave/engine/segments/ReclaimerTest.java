@@ -54,7 +54,7 @@ class ReclaimerTest {
         for (int i = 0; i < 100; i++) {
             int slot = epoch.enter();
             reclaimer.retire(() -> {
-                throw new IllegalStateException("of a test");
+                throw new IllegalStateException("injected");
             });
             Background<Boolean> waiting = Background.start(reclaimer::await);
             epoch.exit(slot);
@@ -75,10 +75,10 @@ class ReclaimerTest {
         });
         closing.start();
         while (closing.getState() != Thread.State.TIMED_WAITING && closing.getState() != Thread.State.WAITING) {
-            assertEquals(1, closed.getCount(), "closed under a reader");
+            assertEquals(1, closed.getCount(), "closed while a reader was active");
             Thread.onSpinWait();
         }
-        assertEquals(1, closed.getCount(), "closed under a reader");
+        assertEquals(1, closed.getCount(), "closed while a reader was active");
         epoch.exit(slot);
         closed.await();
         closing.join();

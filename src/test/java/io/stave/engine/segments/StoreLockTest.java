@@ -76,7 +76,9 @@ class StoreLockTest {
         assertTrue(StoreLock.isAbandoned(directory, left, true));
         Manifest next = left.withSequenceCeiling(1000);
         try (StoreLock lock = StoreLock.acquire(directory)) {
-            assertTrue(StoreLock.isAbandoned(directory, left, true), () -> lock + " is of one who recovers");
+            assertTrue(
+                    StoreLock.isAbandoned(directory, left, true),
+                    () -> lock + " belongs to a writer that is still recovering");
             ManifestFile.install(directory, next);
             assertFalse(StoreLock.isAbandoned(directory, next, true));
         }
@@ -92,7 +94,7 @@ class StoreLockTest {
             assertEquals(
                     new String(owner, StandardCharsets.UTF_8),
                     new String(directory.content("OWNER"), StandardCharsets.UTF_8));
-            assertEquals(2, directory.leaks().size(), () -> lock + " was taken away, or its OWNER closed");
+            assertEquals(2, directory.leaks().size(), () -> lock + " was released, or its OWNER file closed");
         }
     }
 
@@ -135,7 +137,7 @@ class StoreLockTest {
             Manifest manifest = Manifest.first(new StoreId(1, 2), new StoreSecret(3, 4));
             ManifestFile.install(real, manifest);
             try (StoreDirectory reading = ReadOnlyDirectory.open(path)) {
-                assertFalse(StoreLock.isAbandoned(reading, manifest, true), "it may be appending");
+                assertFalse(StoreLock.isAbandoned(reading, manifest, true), "the owner may still be appending");
             }
             Path copy = Files.createDirectory(path.resolve("copy"));
             Files.writeString(copy.resolve("OWNER"), owner);
@@ -174,7 +176,7 @@ class StoreLockTest {
     /** A container may have no process that reaps killed children. */
     @Test
     void zombieProcessHasNoStartTime() throws Exception {
-        assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "there is no /proc");
+        assumeTrue(Files.isDirectory(Path.of("/proc/self/fd")), "requires /proc");
         Process parent = new ProcessBuilder("sh", "-c", "exec 3<&0; read line <&3 & echo $!; exec sleep 60").start();
         try {
             long child = Long.parseLong(parent.inputReader().readLine());

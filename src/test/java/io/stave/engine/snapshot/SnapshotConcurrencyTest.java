@@ -114,14 +114,14 @@ class SnapshotConcurrencyTest {
         Random random = new Random(seed);
         long before = acknowledged.get();
         try (Snapshot snapshot = store.snapshot()) {
-            assertTrue(snapshot.version() >= before, "sees what was acknowledged before");
+            assertTrue(snapshot.version() >= before, "the snapshot includes all earlier acknowledged writes");
             for (int walk = 0; walk < 2; walk++) {
                 TreeMap<String, ModelValue> entries = new TreeMap<>();
                 Snapshot.Cursor<Entry> cursor = snapshot.entries();
                 while (cursor.hasNext()) {
                     Entry entry = cursor.next();
                     ModelValue held = new ModelValue(entry.version(), entry.value());
-                    assertEquals(null, entries.put(new String(entry.key(), UTF_8), held), "shown once");
+                    assertEquals(null, entries.put(new String(entry.key(), UTF_8), held), "each key is returned once");
                     if (random.nextInt(20) == 0) {
                         Snapshot.Position here = cursor.position();
                         cursor.close();

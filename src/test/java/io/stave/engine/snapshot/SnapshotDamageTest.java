@@ -51,7 +51,7 @@ class SnapshotDamageTest {
             true);
 
     @AfterEach
-    void everythingIsGivenBack() {
+    void assertNoLeaks() {
         store.close();
         assertEquals(List.of(), disk.leaks());
     }
@@ -149,14 +149,14 @@ class SnapshotDamageTest {
             assertThrows(
                     CorruptionException.class,
                     snapshot.entries(new byte[0], entries.position())::next,
-                    "resumed in another cursor it is still there");
+                    "a cursor resumed at that position reports it too");
             assertThrows(CorruptionException.class, entries::next);
             assertEquals(RECORD, entries.skipDamage());
             assertThrows(IllegalStateException.class, entries::skipDamage);
             List<Long> skipped = new ArrayList<>();
             assertEquals(keys(0, 1, 2, 3), walk(entries, skipped));
             assertEquals(List.of(), skipped);
-            assertEquals(keys(), walk(snapshot.keys(), skipped), "the hint knows all keys");
+            assertEquals(keys(), walk(snapshot.keys(), skipped), "the hint lists all keys");
             assertEquals(List.of(), skipped);
         }
     }
@@ -233,7 +233,7 @@ class SnapshotDamageTest {
             }
             assertEquals(RECORD, entries.skipDamage());
             List<String> rest = walk(entries, new ArrayList<>());
-            assertEquals(keys(0), rest.stream().sorted().toList(), "the original of the copy is sound");
+            assertEquals(keys(0), rest.stream().sorted().toList(), "the original record is intact");
         }
     }
 

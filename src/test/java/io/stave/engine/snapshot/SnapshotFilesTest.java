@@ -58,7 +58,7 @@ class SnapshotFilesTest {
     }
 
     @AfterEach
-    void everythingIsGivenBack() {
+    void assertNoLeaks() {
         store.close();
         assertEquals(List.of(), disk.leaks());
     }
@@ -122,7 +122,7 @@ class SnapshotFilesTest {
         fill(10, 300);
         store.merge();
         assertNotEquals(0, late.pinnedBytes());
-        assertEquals(length, first.pinnedBytes(), "what came later is not its business");
+        assertEquals(length, first.pinnedBytes(), "later segments are not pinned");
         first.close();
         assertTrue(files().containsAll(then));
         assertEquals(length, second.pinnedBytes());
@@ -235,7 +235,10 @@ class SnapshotFilesTest {
         assertEquals(Set.of(active), segmentsReadByKeys(snapshot));
         fill(1, 0);
         fill(10, 3500);
-        assertEquals(Set.of(active), segmentsReadByKeys(snapshot), "its hint may know newer records only");
+        assertEquals(
+                Set.of(active),
+                segmentsReadByKeys(snapshot),
+                "the active segment is scanned, since its hint may omit older records");
         store.merge();
         assertEquals(Set.of(active), segmentsReadByKeys(snapshot));
         snapshot.close();

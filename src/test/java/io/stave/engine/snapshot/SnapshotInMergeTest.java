@@ -45,12 +45,12 @@ class SnapshotInMergeTest {
     private final List<Map<String, Long>> expected = new ArrayList<>();
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
     @AfterEach
-    void everythingIsGivenBack() {
+    void assertNoLeaks() {
         store.close();
         assertEquals(List.of(), disk.leaks());
     }
@@ -75,8 +75,8 @@ class SnapshotInMergeTest {
             snapshots
                     .get(i)
                     .entries()
-                    .forEachRemaining(
-                            (Entry e) -> assertEquals(null, seen.put(new String(e.key()), e.version()), "shown once"));
+                    .forEachRemaining((Entry e) -> assertEquals(
+                            null, seen.put(new String(e.key()), e.version()), "each key is returned once"));
             assertEquals(expected.get(i), seen, "snapshot " + i);
             List<String> keys = new ArrayList<>();
             snapshots.get(i).keys().forEachRemaining(key -> keys.add(new String(key)));

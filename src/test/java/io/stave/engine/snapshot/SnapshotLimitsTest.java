@@ -54,7 +54,7 @@ class SnapshotLimitsTest {
     private final Stave store = Engine.open(directory, OPTIONS, true);
 
     @AfterEach
-    void everythingIsGivenBack() {
+    void assertNoLeaks() {
         store.close();
         assertEquals(List.of(), disk.leaks());
     }
@@ -103,7 +103,7 @@ class SnapshotLimitsTest {
             assertEquals(0, snapshot.undoBytes());
             put(20_000, 30_000, 20);
             assertEquals(20_000, count(snapshot.entries()));
-            assertEquals(0, snapshot.undoBytes(), "new keys, and walks");
+            assertEquals(0, snapshot.undoBytes(), "new keys and scans use no undo memory");
             put(0, 5_000, 30);
             long bytes = snapshot.undoBytes();
             assertTrue(bytes >= 24 * 5_000 && bytes <= 52 * 5_000, bytes + " bytes for 5000 keys");
@@ -113,7 +113,7 @@ class SnapshotLimitsTest {
             put(20_000, 30_000, 30);
             store.merge();
             put(0, 5_000, 7);
-            assertEquals(bytes, snapshot.undoBytes(), "again, and what came later, and merges");
+            assertEquals(bytes, snapshot.undoBytes(), "repeated overwrites, later keys and merges add nothing");
         }
     }
 
@@ -142,10 +142,10 @@ class SnapshotLimitsTest {
         put(0, 1, 1);
         assertEquals(40_000, count(other.keys()));
         other.close();
-        assertEquals(0, tables.get(), "their memory is free");
-        assertFalse(directory.exists(SegmentNames.segment(1)), "and the files that it kept");
+        assertEquals(0, tables.get(), "the undo tables are freed");
+        assertFalse(directory.exists(SegmentNames.segment(1)), "the pinned files are deleted");
         snapshot.close();
-        assertThrows(SnapshotOverflowException.class, snapshot::keys, "why it ended is still what it says");
+        assertThrows(SnapshotOverflowException.class, snapshot::keys, "later calls report the same cause");
         try (Snapshot next = store.snapshot()) {
             assertEquals(40_000, count(next.entries()));
         }
@@ -230,8 +230,8 @@ class SnapshotLimitsTest {
     @Test
     void leakedSnapshotIsReportedAndFreed() throws Exception {
         Logger log = Logger.getLogger("io.stave");
-        RecordingHandler heard = new RecordingHandler();
-        log.addHandler(heard);
+        RecordingHandler received = new RecordingHandler();
+        log.addHandler(received);
         log.setUseParentHandlers(false);
         Level before = log.getLevel();
         log.setLevel(Level.WARNING);
@@ -245,13 +245,13 @@ class SnapshotLimitsTest {
                 System.gc();
                 byte[] unused = cursor.next();
             }
-            assertEquals(List.of(), heard.records, "its cursor is still in use");
+            assertEquals(List.of(), received.records, "the snapshot's cursor is still in use");
             cursor = null;
             Background.await(() -> {
                 System.gc();
-                return !heard.records.isEmpty();
+                return !received.records.isEmpty();
             });
-            LogRecord report = heard.records.get(0);
+            LogRecord report = received.records.get(0);
             assertEquals(Level.WARNING, report.getLevel());
             assertTrue(
                     report.getMessage().startsWith("simulated: a snapshot of version 100 was never closed"),
@@ -259,16 +259,16 @@ class SnapshotLimitsTest {
             assertTrue(
                     List.of(report.getThrown().getStackTrace()).stream()
                             .anyMatch(frame -> frame.getMethodName().equals("openAndForget")),
-                    "it says where it was opened");
+                    "the warning shows where the snapshot was opened");
             openAndClose(concurrent);
             concurrent.close();
             for (int i = 0; i < 5; i++) {
                 System.gc();
             }
-            assertEquals(1, heard.records.size());
+            assertEquals(1, received.records.size());
         } finally {
             concurrent.close();
-            log.removeHandler(heard);
+            log.removeHandler(received);
             log.setUseParentHandlers(true);
             log.setLevel(before);
         }

@@ -54,7 +54,7 @@ class SnapshotTest {
     private final Stave store = Engine.open(directory, OPTIONS.clock(clock), true);
 
     @AfterEach
-    void everythingIsGivenBack() {
+    void assertNoLeaks() {
         try {
             store.close();
         } catch (StoreFailedException e) {
@@ -284,7 +284,7 @@ class SnapshotTest {
             assertEquals(before, disk.leaks());
             assertThrows(SnapshotClosedException.class, cursor::hasNext);
             assertEquals(20, rest(snapshot.entries()).size());
-            assertEquals(before, disk.leaks(), "one that has come to its end holds none");
+            assertEquals(before, disk.leaks(), "an exhausted cursor holds no file");
         }
     }
 
@@ -332,7 +332,7 @@ class SnapshotTest {
             try (Snapshot after = store.snapshot()) {
                 assertEquals(count, keys(after, "batch").size());
                 assertEquals(count + 20, keys(after, "").size());
-                assertEquals(count + 20, after.version(), "that of the last write that it shows");
+                assertEquals(count + 20, after.version(), "the version of the last visible write");
             }
             assertEquals(20, keys(before, "").size());
             assertEquals(20, before.version());

@@ -43,7 +43,8 @@ class SnapshotUndoLogTest {
             assertFalse(SnapshotUndoLog.identifies(entry, 3, 4, sequence - 1));
             assertFalse(SnapshotUndoLog.identifies(entry, 3, 4, sequence ^ 1L << 40));
             assertFalse(
-                    SnapshotUndoLog.identifies(entry, entry.segment, entry.offset, sequence ^ 1), "no place is meant");
+                    SnapshotUndoLog.identifies(entry, entry.segment, entry.offset, sequence ^ 1),
+                    "an entry identified by sequence does not match by location");
         }
         assertEquals(1, undoLog.count());
     }
@@ -78,9 +79,9 @@ class SnapshotUndoLogTest {
         for (long limit : new long[] {64 << 10, 1 << 20, 3_000_000}) {
             SnapshotUndoLog undoLog = new SnapshotUndoLog(memory, limit);
             Random random = new Random(limit);
-            int noted = noteUntilFull(undoLog, random);
+            int noted = recordUntilFull(undoLog, random);
             assertTrue(undoLog.bytes() <= limit, limit + ": " + undoLog.bytes());
-            assertTrue(noted >= (limit - 32_768) / 110, limit + " held only " + noted);
+            assertTrue(noted >= (limit - 32_768) / 110, limit + " bytes held only " + noted);
             assertEquals(noted, undoLog.count());
             Random again = new Random(limit);
             for (int i = 0; i < noted; i++) {
@@ -112,8 +113,8 @@ class SnapshotUndoLogTest {
         };
         for (long limit = 3 << 20; limit < 4 << 20; limit += 100_000) {
             SnapshotUndoLog undoLog = new SnapshotUndoLog(counted, limit);
-            int noted = noteUntilFull(undoLog, new Random(limit));
-            assertTrue(noted > limit / 52, limit + " held only " + noted);
+            int noted = recordUntilFull(undoLog, new Random(limit));
+            assertTrue(noted > limit / 52, limit + " bytes held only " + noted);
             assertTrue(used[1] <= limit, limit + " became " + used[1]);
             undoLog.close();
             assertEquals(0, used[0]);
@@ -121,7 +122,7 @@ class SnapshotUndoLogTest {
         }
     }
 
-    private static int noteUntilFull(SnapshotUndoLog undoLog, Random random) {
+    private static int recordUntilFull(SnapshotUndoLog undoLog, Random random) {
         for (int i = 0; ; i++) {
             try {
                 undoLog.recordLocation(random.nextLong(), i, 1, i);

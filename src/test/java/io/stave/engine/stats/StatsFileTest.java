@@ -59,15 +59,15 @@ class StatsFileTest {
         }
         assertEquals(StatsText.HEADER, lines.get(0));
         assertEquals(StatsText.TRAILER, lines.get(lines.size() - 1));
-        Map<String, String> figures = new HashMap<>();
+        Map<String, String> segmentStats = new HashMap<>();
         for (String line : lines.subList(1, lines.size() - 1)) {
             int space = line.indexOf(' ');
-            figures.put(line.substring(0, space), line.substring(space + 1));
+            segmentStats.put(line.substring(0, space), line.substring(space + 1));
         }
-        return figures;
+        return segmentStats;
     }
 
-    private void awaitFigure(String name, String value) {
+    private void awaitStat(String name, String value) {
         Background.await(() -> value.equals(read().get(name)));
     }
 
@@ -91,24 +91,24 @@ class StatsFileTest {
     void statsFileIsUpdatedAsTheStoreChanges() {
         Instant before = Instant.now();
         try (Stave store = Stave.open(path, OPTIONS)) {
-            awaitFigure("keys", "0");
+            awaitStat("keys", "0");
             store.put(KEY, new byte[100]);
-            awaitFigure("keys", "1");
-            awaitFigure("operations.puts", "1");
+            awaitStat("keys", "1");
+            awaitStat("operations.puts", "1");
             assertTrue(store.contains(KEY));
-            awaitFigure("operations.hits", "1");
+            awaitStat("operations.hits", "1");
             store.put(KEY, new byte[100]);
             store.merge();
-            awaitFigure("merges.count", "1");
-            Map<String, String> figures = read();
+            awaitStat("merges.count", "1");
+            Map<String, String> segmentStats = read();
             Stats stats = store.stats();
-            assertEquals(String.valueOf(stats.space().liveBytes()), figures.get("space.liveBytes"));
-            assertEquals(String.valueOf(stats.merges().bytesRead()), figures.get("merges.bytesRead"));
-            assertEquals(String.valueOf(stats.segments().size()), figures.get("segments.count"));
+            assertEquals(String.valueOf(stats.space().liveBytes()), segmentStats.get("space.liveBytes"));
+            assertEquals(String.valueOf(stats.merges().bytesRead()), segmentStats.get("merges.bytesRead"));
+            assertEquals(String.valueOf(stats.segments().size()), segmentStats.get("segments.count"));
             String segment = stats.segments().get(0).fileName();
-            assertEquals("SEALED", figures.get("segments." + segment + ".state"));
-            assertEquals("true", figures.get("recovery.created"));
-            assertFalse(Instant.parse(figures.get("time")).isBefore(before));
+            assertEquals("SEALED", segmentStats.get("segments." + segment + ".state"));
+            assertEquals("true", segmentStats.get("recovery.created"));
+            assertFalse(Instant.parse(segmentStats.get("time")).isBefore(before));
         }
     }
 
@@ -142,7 +142,7 @@ class StatsFileTest {
     @Test
     void closeRemovesTheStatsFile() throws IOException {
         try (Stave store = Stave.open(path, OPTIONS)) {
-            awaitFigure("keys", "0");
+            awaitStat("keys", "0");
             assertEquals(0, store.stats().keys());
         }
         try (var files = Files.list(path)) {
@@ -160,7 +160,7 @@ class StatsFileTest {
         Files.writeString(path.resolve("STATS.tmp"), "stave-st");
         try (Stave store = Stave.open(path, OPTIONS)) {
             assertEquals(List.of(), store.recoveryReport().strayFilesDeleted());
-            awaitFigure("keys", "0");
+            awaitStat("keys", "0");
         }
     }
 
@@ -170,7 +170,7 @@ class StatsFileTest {
         SimulatedDirectory directory = new SimulatedDirectory();
         try (Stave store = Engine.open(new SimulatedDirectory(), OPTIONS, true)) {
             LongPredicate room = bytes -> {
-                assertTrue(bytes > 100, "as long as the text");
+                assertTrue(bytes > 100, "the requested space is the length of the file");
                 return asked.incrementAndGet() == 1;
             };
             StatsFile file = new StatsFile(directory, store::stats, room, new BackgroundErrorHandler(), false);
@@ -188,16 +188,16 @@ class StatsFileTest {
     void fullDiskAffectsOnlyTheStatsFile() throws IOException {
         GateDirectory directory = new GateDirectory(RealDirectory.open(path));
         try (Stave store = Engine.open(directory, OPTIONS, false)) {
-            awaitFigure("keys", "0");
+            awaitStat("keys", "0");
             GateDirectory.Rule full = directory.fail(
                     FileOp.WRITE, "STATS.tmp"::equals, new NoSpaceException("STATS.tmp", "No space left on device"));
             int before = directory.count(FileOp.WRITE, "STATS.tmp"::equals);
             store.put(KEY, new byte[100]);
             Background.await(() -> directory.count(FileOp.WRITE, "STATS.tmp"::equals) >= before + 2);
-            assertEquals("0", read().get("keys"), "it stays whole");
+            assertEquals("0", read().get("keys"), "the previous file stays intact");
             store.put(KEY, new byte[100]);
             directory.remove(full);
-            awaitFigure("operations.puts", "2");
+            awaitStat("operations.puts", "2");
         }
     }
 }

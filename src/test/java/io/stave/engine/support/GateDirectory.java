@@ -319,7 +319,8 @@ public final class GateDirectory implements StoreDirectory {
             synchronized (written) {
                 int hole = written.nextClearBit((int) position);
                 if (hole < position + source.remaining()) {
-                    throw new AssertionError(name() + ": there may be no room for what is stored at offset " + hole);
+                    throw new AssertionError(
+                            name() + ": disk space may not be allocated for the mapped write at offset " + hole);
                 }
             }
             overwrites.incrementAndGet();
@@ -471,7 +472,7 @@ public final class GateDirectory implements StoreDirectory {
             while (arrived < threads) {
                 long left = deadline - System.nanoTime();
                 if (left <= 0) {
-                    throw new AssertionError("only " + arrived + " threads came to the gate, not " + threads);
+                    throw new AssertionError("only " + arrived + " threads reached the gate, expected " + threads);
                 }
                 wait(left / 1_000_000 + 1);
             }

@@ -164,7 +164,7 @@ class AppendFailureTest {
             }
         });
         assertThrows(StoreFullException.class, () -> store.put(key(2), large));
-        assertTrue(directory.count(FileOp.WRITE, GateDirectory::segment) > written + 100, "the undo wrote zeros");
+        assertTrue(directory.count(FileOp.WRITE, GateDirectory::segment) > written + 100, "the rollback wrote zeros");
         directory.remove(rule);
         assertNull(store.get(key(2)));
         store.put(key(3), VALUE);
@@ -214,7 +214,7 @@ class AppendFailureTest {
                 directory.fail(FileOp.OPEN, GateDirectory::segment, new IOException("Too many open files"));
         StoreInternals.periodicSync(store).mark();
         directory.remove(rule);
-        assertEquals(extended + 1, directory.count(FileOp.EXTEND, GateDirectory::segment), "else this shows nothing");
+        assertEquals(extended + 1, directory.count(FileOp.EXTEND, GateDirectory::segment), "test precondition");
         store.put(key(2), VALUE);
         assertArrayEquals(VALUE, store.get(key(2)));
     }

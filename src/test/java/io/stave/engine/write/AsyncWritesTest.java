@@ -314,7 +314,7 @@ class AsyncWritesTest {
         gate.awaitArrivals(1);
         CompletableFuture<Long> cancelled = store.putAsync(key(1), VALUE);
         CompletableFuture<Object> failing = store.putAsync(key(2), VALUE).thenApply(version -> {
-            throw new IllegalStateException("of a test");
+            throw new IllegalStateException("injected");
         });
         CompletableFuture<Long> last = store.putAsync(key(3), VALUE);
         assertTrue(cancelled.cancel(true));
@@ -322,7 +322,7 @@ class AsyncWritesTest {
         get(last);
         get(first);
         assertTrue(failing.isCompletedExceptionally());
-        assertArrayEquals(VALUE, store.get(key(1)), "a write under way is not taken back");
+        assertArrayEquals(VALUE, store.get(key(1)), "cancelling does not undo an in-flight write");
         Background.await(() -> store.stats().operations().asyncBytesInFlight() == 0);
     }
 
@@ -359,7 +359,7 @@ class AsyncWritesTest {
         for (int t = 0; t < writers.size(); t++) {
             long[] versions = writers.get(t).join();
             for (int i = 0; i < versions.length; i++) {
-                assertTrue(i == 0 || versions[i - 1] < versions[i], "each thread's writes are in its order");
+                assertTrue(i == 0 || versions[i - 1] < versions[i], "each thread's writes keep their order");
                 assertEquals(versions[i], store.getEntry(key(10_000 * t + i)).version());
             }
             all = LongStream.concat(all, Arrays.stream(versions));

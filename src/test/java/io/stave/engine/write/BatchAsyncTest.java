@@ -152,7 +152,7 @@ class BatchAsyncTest {
         assertEquals(
                 before + small.bytes() + refused.bytes() + large.bytes(),
                 store.stats().operations().asyncBytesInFlight());
-        assertFalse(results.get(1).isDone(), "a refusal keeps its place");
+        assertFalse(results.get(1).isDone(), "a failed condition completes in submission order");
         directory.open(gate);
         get(held);
         assertTrue(get(results.get(0)).applied());
@@ -175,7 +175,7 @@ class BatchAsyncTest {
         StoreBusyException busy = assertThrows(StoreBusyException.class, () -> store.applyAsync(large, REFUSE));
         assertEquals(LIMIT, busy.limit());
         assertThrows(StoreBusyException.class, () -> store.applyAsync(of(LIMIT / 2), REFUSE));
-        assertTrue(Allocations.ofThisThread() - before < 10 * LIMIT, "a refused batch was copied");
+        assertTrue(Allocations.ofThisThread() - before < 10 * LIMIT, "a rejected batch was copied");
         List<Thread> threads = new CopyOnWriteArrayList<>();
         List<Background<BatchResult>> waiting = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
@@ -216,7 +216,7 @@ class BatchAsyncTest {
         BatchResult applied = large.join();
         assertTrue(applied.applied());
         assertTrue(small.join() > Stave.NO_VERSION);
-        assertTrue(get(refusing) < applied.firstVersion(), "there was room for it");
+        assertTrue(get(refusing) < applied.firstVersion(), "the write fitted within the limit");
     }
 
     @Test

@@ -284,9 +284,9 @@ class BatchConditionsTest {
         directory.open(gate);
         assertEquals(version, older.join());
         assertThrows(StoreFullException.class, newer::join);
-        assertEquals(0, newerFirst.join().failedCondition(), "decided anew, without the newer write");
+        assertEquals(0, newerFirst.join().failedCondition(), "reevaluated without the newer write");
         assertEquals(1, olderFirst.join().failedCondition());
-        assertTrue(wouldHold.join().applied(), "decided anew, without the newer write");
+        assertTrue(wouldHold.join().applied(), "reevaluated without the newer write");
     }
 
     /** Two large batches, each in its own group, wait behind the group that is being synced. */
@@ -327,7 +327,7 @@ class BatchConditionsTest {
         assertThrows(StoreFullException.class, failing::join);
         assertThrows(StoreFullException.class, small::join);
         assertThrows(StoreFullException.class, large::join);
-        assertEquals(0, alone.join().failedCondition(), "decided anew");
+        assertEquals(0, alone.join().failedCondition(), "reevaluated");
         ExecutionException failure = assertThrows(ExecutionException.class, () -> async.get(10, TimeUnit.MINUTES));
         assertTrue(failure.getCause() instanceof StoreFullException);
         assertNull(store.get(THIRD));
@@ -357,8 +357,14 @@ class BatchConditionsTest {
         directory.open(gate);
         assertTrue(holds.join().applied());
         assertEquals(1, late.join().failedCondition());
-        assertEquals(0, first.join().failedCondition(), "the first that fails, though it was the last to be known");
-        assertEquals(0, unclear.join().failedCondition(), "though the second was known to fail at once");
+        assertEquals(
+                0,
+                first.join().failedCondition(),
+                "the first failing condition is reported, although it was evaluated last");
+        assertEquals(
+                0,
+                unclear.join().failedCondition(),
+                "the first failing condition is reported, although the second failed earlier");
         assertTrue(async.join().get(10, TimeUnit.MINUTES).applied());
     }
 

@@ -48,7 +48,7 @@ class BatchCrashTest {
     private int written;
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 
@@ -57,7 +57,7 @@ class BatchCrashTest {
         History duringIt() {
             History during = before.copy();
             if (!changes.isEmpty()) {
-                during.unanswered(changes);
+                during.unacknowledged(changes);
             }
             return during;
         }
@@ -170,65 +170,65 @@ class BatchCrashTest {
     }
 
     /** Covers batches that join a group, exceed a segment, hold only deletes, or repeat keys. */
-    private void live(Scenario life) {
-        life.put(0, 100);
-        life.put(7, 500);
-        life.batch(List.of(put(1, 60), put(2, 700), delete(0), put(3, 0)));
-        life.batch(List.of(delete(9), delete(1)));
-        life.batch(List.of(put(1, 60), put(1, 61), delete(1), put(1, 1100), put(4, 900), delete(7)));
-        life.batch(List.of(put(1, 1500), put(2, 1500), put(3, 1500), put(5, 40)));
-        life.batch(List.of(put(1, 30), delete(2), put(5, 50)));
+    private void runWorkload(Scenario scenario) {
+        scenario.put(0, 100);
+        scenario.put(7, 500);
+        scenario.batch(List.of(put(1, 60), put(2, 700), delete(0), put(3, 0)));
+        scenario.batch(List.of(delete(9), delete(1)));
+        scenario.batch(List.of(put(1, 60), put(1, 61), delete(1), put(1, 1100), put(4, 900), delete(7)));
+        scenario.batch(List.of(put(1, 1500), put(2, 1500), put(3, 1500), put(5, 40)));
+        scenario.batch(List.of(put(1, 30), delete(2), put(5, 50)));
     }
 
     @Test
     void batchIsAtomicAtEveryCrashPoint() {
-        Scenario life = new Scenario(Durability.SYNC);
-        live(life);
-        life.crashEverywhereFrom(0, 1);
-        life.store.close();
+        Scenario scenario = new Scenario(Durability.SYNC);
+        runWorkload(scenario);
+        scenario.crashEverywhereFrom(0, 1);
+        scenario.store.close();
     }
 
     @Test
     void unsyncedBatchIsAtomicAtEveryCrashPoint() {
-        Scenario life = new Scenario(Durability.OS);
-        live(life);
-        life.crashEverywhereFrom(2, 1);
-        life.store.close();
+        Scenario scenario = new Scenario(Durability.OS);
+        runWorkload(scenario);
+        scenario.crashEverywhereFrom(2, 1);
+        scenario.store.close();
     }
 
     @Test
     void batchStaysAtomicIfAMergeCrashes() {
-        Scenario life = new Scenario(Durability.SYNC);
-        live(life);
-        int merging = life.steps.size();
-        life.merge();
-        life.batch(List.of(put(1, 10), put(2, 20), delete(4)));
-        life.merge();
-        life.crashEverywhereFrom(merging, 7);
-        life.store.close();
+        Scenario scenario = new Scenario(Durability.SYNC);
+        runWorkload(scenario);
+        int merging = scenario.steps.size();
+        scenario.merge();
+        scenario.batch(List.of(put(1, 10), put(2, 20), delete(4)));
+        scenario.merge();
+        scenario.crashEverywhereFrom(merging, 7);
+        scenario.store.close();
     }
 
     /** A large batch is its own group, and larger than any shared group. */
     @Test
     void largeBatchTornAtAnySectorIsAtomic() {
-        Scenario life = new Scenario(Durability.SYNC);
-        life.put(1, 300);
-        life.batch(List.of(put(1, 90_000), put(2, 90_000), delete(3), put(3, 90_000), put(1, 11)));
-        assertTrue(batch(life.steps.get(1).changes).bytes() > WriteRequest.LARGE);
-        life.crashEverywhereFrom(1, 5);
-        life.store.close();
+        Scenario scenario = new Scenario(Durability.SYNC);
+        scenario.put(1, 300);
+        scenario.batch(List.of(put(1, 90_000), put(2, 90_000), delete(3), put(3, 90_000), put(1, 11)));
+        assertTrue(batch(scenario.steps.get(1).changes).bytes() > WriteRequest.LARGE);
+        scenario.crashEverywhereFrom(1, 5);
+        scenario.store.close();
     }
 
     @Test
     void largeBatchTornBetweenRecordsIsDropped() {
-        Scenario life = new Scenario(Durability.SYNC);
-        life.put(1, 300);
+        Scenario scenario = new Scenario(Durability.SYNC);
+        scenario.put(1, 300);
         List<Change> changes =
                 List.of(put(1, 90_000), put(2, 90_000), put(3, 90_000), delete(3), put(1, 11), delete(2));
-        life.batch(changes);
+        scenario.batch(changes);
         assertTrue(batch(changes).bytes() > WriteRequest.LARGE);
-        Step step = life.steps.get(1);
-        Replay replay = life.directory.replay();
+        Step step = scenario.steps.get(1);
+        Replay replay = scenario.directory.replay();
         replay.to(step.from);
         Operation append = append(replay);
         int end = append.length();
@@ -240,9 +240,9 @@ class BatchCrashTest {
                 recover(replay.afterCrash(torn), step.before.copy(), torn.toString());
             }
         }
-        assertTrue(end <= RecordFormat.HEADER_LENGTH, "only a sync marker lies before the batch");
+        assertTrue(end <= RecordFormat.HEADER_LENGTH, "only a sync marker precedes the batch");
         recover(replay.afterCrash(CrashState.everything()), step.duringIt(), "everything");
-        life.store.close();
+        scenario.store.close();
     }
 
     /** Advances the replay until a large batch is written but not synced. */
@@ -276,8 +276,8 @@ class BatchCrashTest {
                 List.of(delete(1), delete(2)),
                 List.of(put(5, 20)),
                 List.of(put(5, 30), put(1, 400), put(5, 0), put(6, 700)));
-        List<CompletableFuture<BatchResult>> answers = new ArrayList<>();
-        group.forEach(changes -> answers.add(store.applyAsync(batch(changes))));
+        List<CompletableFuture<BatchResult>> futures = new ArrayList<>();
+        group.forEach(changes -> futures.add(store.applyAsync(batch(changes))));
         Gate followers = directory.hold(FileOp.FORCE, GateDirectory::segment);
         directory.open(leader);
         long version = leading.join();
@@ -290,7 +290,7 @@ class BatchCrashTest {
         }
         tear(files, history);
         directory.open(followers);
-        answers.forEach(CompletableFuture::join);
+        futures.forEach(CompletableFuture::join);
         assertEquals(history.now(), StoreModel.contents(store));
         store.close();
     }
@@ -305,7 +305,7 @@ class BatchCrashTest {
         for (int bytes = append.length(); bytes >= 0; bytes -= SHARE) {
             versions.add(newest(files, history, CrashState.torn(append.index(), bytes)));
         }
-        assertEquals(6, versions.size(), () -> "each batch whole, and nothing between: " + versions);
+        assertEquals(6, versions.size(), () -> "one state per complete batch, and no partial ones: " + versions);
         int sectors = append.length() / Survival.SECTOR + 2;
         for (long kept = 0; kept < 1L << sectors; kept++) {
             BitSet set = BitSet.valueOf(new long[] {kept});

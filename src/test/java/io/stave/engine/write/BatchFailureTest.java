@@ -144,7 +144,7 @@ class BatchFailureTest {
             }
             store.close();
         }
-        assertTrue(found, "all of one that was appended may be there");
+        assertTrue(found, "a fully appended batch may survive");
     }
 
     /** Wherever the disk fills up, the batch is applied entirely or not at all, and the store keeps running. */
@@ -178,7 +178,7 @@ class BatchFailureTest {
                 }
             }
         }
-        assertTrue(refused > 10, refused + " were refused");
+        assertTrue(refused > 10, refused + " were rejected");
     }
 
     /** Batches can empty a full store too. One that fails only because it shares a group with puts is retried. */

@@ -166,7 +166,7 @@ class BatchVisibilityTest {
         Background<BatchResult> applying = Background.run(() -> store.apply(batch));
         gate.awaitArrivals(1);
         long keys = store.stats().keys();
-        assertTrue(keys > OLD_KEYS && keys < NEW_KEYS / 2, keys + " keys: the keydir is not half-way");
+        assertTrue(keys > OLD_KEYS && keys < NEW_KEYS / 2, keys + " keys: the keydir is not half updated");
         return applying;
     }
 
@@ -267,7 +267,7 @@ class BatchVisibilityTest {
         });
         assertThrows(StoreFailedException.class, () -> store.apply(change()));
         assertTrue(asked.get() > 0);
-        assertTrue(store.stats().keys() < NEW_KEYS, "it failed half-way");
+        assertTrue(store.stats().keys() < NEW_KEYS, "the keydir update failed halfway");
         assertChanged();
         assertThrows(StoreFailedException.class, () -> store.apply(new Batch().require(key(1), 0)));
         assertChanged();

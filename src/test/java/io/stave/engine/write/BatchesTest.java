@@ -230,7 +230,8 @@ class BatchesTest {
         assertTrue(store.apply(puts(0, 100), OS).applied());
         assertEquals(forces, directory.count(FileOp.FORCE, GateDirectory::segment));
         assertTrue(store.apply(puts(0, 100)).applied());
-        assertEquals(forces + 1, directory.count(FileOp.FORCE, GateDirectory::segment), "one force for all");
+        assertEquals(
+                forces + 1, directory.count(FileOp.FORCE, GateDirectory::segment), "one fsync for the whole batch");
     }
 
     @Test

@@ -45,7 +45,7 @@ class GroupQueueTest {
         assertEquals(0, records.count());
         GroupRecords next = large();
         assertSame(records.buffer(), next.buffer());
-        assertNotSame(records.buffer(), large().buffer(), "it is in use");
+        assertNotSame(records.buffer(), large().buffer(), "the buffer is in use");
     }
 
     @Test
@@ -62,7 +62,7 @@ class GroupQueueTest {
         WriteGroup first = groups.groupFor(LENGTH);
         first.records.reserve(900_100, 1);
         first.records.add(write(900_000), 1, false);
-        assertNotSame(first, groups.groupFor(LENGTH), "another one gathers behind the full one");
+        assertNotSame(first, groups.groupFor(LENGTH), "a new group starts after the full one");
         assertNull(groups.spare());
         commit(first, true);
         assertNull(groups.spare());

@@ -82,21 +82,21 @@ class LeaderHandoverTest {
 
     @Test
     void commitLeaderHandsOffNextGroupIfItNeedsFsync() throws Exception {
-        assertLeft(write(Durability.OS, Durability.SYNC, 10));
+        assertHandedOff(write(Durability.OS, Durability.SYNC, 10));
     }
 
     /** The writers that the leader wakes will return, and want to join the next fsync. */
     @Test
     void commitLeaderHandsOffNextGroupAfterItsOwnFsync() throws Exception {
-        assertLeft(write(Durability.SYNC, Durability.OS, 10));
+        assertHandedOff(write(Durability.SYNC, Durability.OS, 10));
     }
 
     @Test
     void commitLeaderHandsOffNextGroupIfItIsLarge() throws Exception {
-        assertLeft(write(Durability.OS, Durability.OS, 70_000));
+        assertHandedOff(write(Durability.OS, Durability.OS, 70_000));
     }
 
-    private void assertLeft(WriterPair two) throws Exception {
+    private void assertHandedOff(WriterPair two) throws Exception {
         Gate next = directory.hold(FileOp.WRITE, GateDirectory::segment);
         directory.open(two.writing);
         assertTrue(two.first.join() > 0);

@@ -86,7 +86,7 @@ class PendingExpiryTest {
         Background<Long> late = waiting(() -> store.putIfAbsent(KEY, NEXT, OS));
         directory.open(gate);
         assertTrue(put.join() > 0);
-        assertEquals(0, early.join(), "it had not expired then");
+        assertEquals(0, early.join(), "the value had not expired yet");
         assertEquals(put.join() + 1, late.join());
         assertArrayEquals(NEXT, store.get(KEY));
     }
@@ -148,7 +148,7 @@ class PendingExpiryTest {
         reading.awaitArrivals(2);
         assertTrue(Background.run(() -> store.put(NEXT, VALUE)).join() > 0);
         directory.open(reading);
-        assertTrue(delete.join() > 0 ^ async.join() > 0, "one of them has deleted it");
+        assertTrue(delete.join() > 0 ^ async.join() > 0, "exactly one of the deletes succeeds");
         assertNull(store.get(KEY));
     }
 

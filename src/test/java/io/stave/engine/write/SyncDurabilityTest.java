@@ -173,7 +173,7 @@ class SyncDurabilityTest {
         leader.join();
         assertTrue(strong.join() < weak.join());
         assertArrayEquals(value(2), store.get(KEY));
-        assertEquals(held + 1, forces(), "whatever is weaker behind it, the strong one is forced");
+        assertEquals(held + 1, forces(), "the sync write is fsynced although an unsynced one follows it");
     }
 
     /** An OS write that arrives while a SYNC write of the same key is being synced must not be published first. */
@@ -238,7 +238,7 @@ class SyncDurabilityTest {
         store.sync();
         assertEquals(before + 1, forces());
         store.sync();
-        assertEquals(before + 1, forces(), "there was nothing to force");
+        assertEquals(before + 1, forces(), "there was nothing to sync");
         store.putAsync(KEY, value(2)).get(10, TimeUnit.MINUTES);
         GateDirectory.Gate gate = directory.hold(FileOp.FORCE, GateDirectory::segment);
         Background<Boolean> sync = Background.start(store::sync);
@@ -261,7 +261,7 @@ class SyncDurabilityTest {
         intervals.request(TimeUnit.HOURS.toNanos(1));
         assertEquals(before, forces());
         intervals.request(1);
-        assertEquals(before + 1, forces(), "a short interval is not held up by a long one");
+        assertEquals(before + 1, forces(), "a short sync interval is not delayed by a long one");
         store.put(KEY, value(2), OS);
         intervals.request(1);
         assertEquals(before + 2, forces());

@@ -116,8 +116,9 @@ class VersionsTest {
                 long version = store.putIfAbsent(key(0), number(thread), OS);
                 if (version > 0) {
                     wins[thread]++;
-                    assertTrue(versions.add(version), "no version is given twice");
-                    assertEquals(thread, number(store.get(key(0))), "it is ours until we delete it");
+                    assertTrue(versions.add(version), "no version is issued twice");
+                    assertEquals(
+                            thread, number(store.get(key(0))), "the winner's value stays until it deletes the key");
                     assertTrue(store.delete(key(0), version, OS) > version);
                 }
             }

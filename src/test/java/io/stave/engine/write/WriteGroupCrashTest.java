@@ -105,7 +105,7 @@ class WriteGroupCrashTest {
         for (int bytes = 0; bytes <= append.length(); bytes += bytes < 200 ? 1 : 11) {
             keys.set(recover(CrashState.torn(append.index(), bytes)));
         }
-        assertTrue(keys.cardinality() > 5, () -> "every prefix shows: " + keys);
+        assertTrue(keys.cardinality() > 5, () -> "every prefix occurs: " + keys);
         directory.open(forcing);
         answers.forEach(CompletableFuture::join);
         store.close();

@@ -34,7 +34,7 @@ class WriteGroupTest {
         group.require(Durability.SYNC);
         group.require(Durability.interval(Duration.ofHours(1)));
         group.require(Durability.OS);
-        assertTrue(group.force(), "a weaker write behind a stronger one takes nothing back");
+        assertTrue(group.force(), "a later, less durable write does not cancel the fsync");
         assertEquals(Duration.ofMillis(20).toNanos(), group.intervalNanos());
     }
 
@@ -75,7 +75,7 @@ class WriteGroupTest {
 
     @Test
     void waitersOfAllFailedGroupsGetTheFailure() throws Exception {
-        RuntimeException failure = new IllegalStateException("of a test");
+        RuntimeException failure = new IllegalStateException("injected");
         Background<RuntimeException> first = waiter();
         WriteGroup behind = new WriteGroup(new GroupRecords(), false);
         WriteRequest other = request();

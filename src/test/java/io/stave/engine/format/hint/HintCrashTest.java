@@ -70,9 +70,9 @@ class HintCrashTest {
                 directory.heal();
                 assertWholeOrBad(directory, fault + " at " + n);
                 assertEquals(List.of(), directory.leaks(), fault + " at " + n);
-                assertTrue(directory.list().size() <= 1, "room was not given back: " + directory.list());
+                assertTrue(directory.list().size() <= 1, "temporary files were not deleted: " + directory.list());
             }
-            assertTrue(n > 2, fault + " befell no call");
+            assertTrue(n > 2, fault + " hit no call");
         }
     }
 
@@ -103,7 +103,7 @@ class HintCrashTest {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, ENTRIES);
         byte[] bytes = directory.content(HintFile.name(HintEntry.SEGMENT));
-        int behind = behindBlocks(bytes);
+        int behind = indexAndFilterLength(bytes);
         assertTrue(bytes.length - behind > 3 * HintFormat.TARGET_BLOCK, "more than one block");
         bytes[bytes.length - behind - 5] ^= 1;
         directory.damage(HintFile.name(HintEntry.SEGMENT), bytes);
@@ -117,7 +117,7 @@ class HintCrashTest {
         SimulatedDirectory directory = new SimulatedDirectory();
         HintEntry.write(directory, ENTRIES);
         byte[] bytes = directory.content(HintFile.name(HintEntry.SEGMENT));
-        int behind = behindBlocks(bytes);
+        int behind = indexAndFilterLength(bytes);
         int first = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getInt(FileHeader.LENGTH);
         int end = FileHeader.LENGTH + 8 + first + 4;
         byte[] without = Arrays.copyOf(bytes, end + behind);
@@ -128,7 +128,7 @@ class HintCrashTest {
     }
 
     /** Returns the combined length of index and filter. */
-    private static int behindBlocks(byte[] hint) {
+    private static int indexAndFilterLength(byte[] hint) {
         int filter = KeyFilter.forKeys(ENTRIES.size()).length() + 4;
         int tail = hint.length - filter - HintIndex.TAIL_LENGTH;
         return ByteBuffer.wrap(hint).order(ByteOrder.LITTLE_ENDIAN).getInt(tail) + HintIndex.TAIL_LENGTH + filter;

@@ -144,7 +144,7 @@ class HintProperties {
         } catch (BadHintException e) {
             refused = true;
         }
-        assertTrue(refused, what + " was not noticed");
+        assertTrue(refused, what + " was not detected");
     }
 
     @Example
@@ -279,7 +279,7 @@ class HintProperties {
             for (int i = 0; i < keys; i++) {
                 wrong += filter.mayContain(new HintEntry(1, 0, 1, 64, 100, 0, "other-" + i).fingerprint()) ? 1 : 0;
             }
-            assertTrue(wrong < keys / 100, wrong + " of " + keys + " absent keys may be there");
+            assertTrue(wrong < keys / 100, wrong + " of " + keys + " absent keys are false positives");
         }
     }
 
@@ -329,6 +329,6 @@ class HintProperties {
                 assertThrows(IllegalArgumentException.class, () -> entry.addTo(writer), entry.toString());
             }
         }
-        assertEquals(List.of(), directory.list(), "a writer that did not finish leaves nothing");
+        assertEquals(List.of(), directory.list(), "an unfinished writer leaves no file");
     }
 }

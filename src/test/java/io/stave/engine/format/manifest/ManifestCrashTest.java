@@ -75,7 +75,7 @@ class ManifestCrashTest {
                     assertTrue(survived.equals(OLD) || survived.equals(NEW), fault + " at " + n + ", seed " + seed);
                 }
             }
-            assertTrue(n > 2, fault + " befell no call");
+            assertTrue(n > 2, fault + " hit no call");
         }
     }
 

@@ -44,7 +44,7 @@ class FormatPageTest {
         ScanResult result = image.scan(image.toBytes(), seen);
         assertEquals(ScanResult.Stop.LIMIT, result.stop());
         assertEquals(image.records, seen);
-        PageExample.assertSays(PAGE, String.format("`%016x`", result.digest()));
+        PageExample.assertContainsText(PAGE, String.format("`%016x`", result.digest()));
     }
 
     @Test
@@ -57,7 +57,7 @@ class FormatPageTest {
                     RecordFormat.keyLength(file, at),
                     RecordFormat.valueLength(file, at),
                     (flags & RecordFormat.EXPIRY) != 0);
-            PageExample.assertSays(
+            PageExample.assertContainsText(
                     PAGE,
                     String.format(
                             "| %d | %d | `%08x` | `%08x` | `%08x` |",
@@ -72,7 +72,7 @@ class FormatPageTest {
 
     @Test
     void documentedLimitsMatchTheCode() throws IOException {
-        PageExample.assertSays(PAGE, String.format(Locale.ROOT, "1 to %,d", RecordFormat.MAX_KEY));
-        PageExample.assertSays(PAGE, String.format(Locale.ROOT, "0 to %,d", RecordFormat.MAX_VALUE));
+        PageExample.assertContainsText(PAGE, String.format(Locale.ROOT, "1 to %,d", RecordFormat.MAX_KEY));
+        PageExample.assertContainsText(PAGE, String.format(Locale.ROOT, "0 to %,d", RecordFormat.MAX_VALUE));
     }
 }

@@ -95,7 +95,7 @@ class RecordFormatProperties {
         assertNotEquals(mask, RecordFormat.mask(store, segment + 1, offset), "another segment");
         assertNotEquals(mask, RecordFormat.mask(new StoreId(high + 1, low), segment, offset), "another store");
         assertNotEquals(mask, RecordFormat.mask(new StoreId(high, low + 1), segment, offset), "another store");
-        assertNotEquals(mask, RecordFormat.mask(new StoreId(low, high ^ 1), segment, offset), "halves exchanged");
+        assertNotEquals(mask, RecordFormat.mask(new StoreId(low, high ^ 1), segment, offset), "halves swapped");
     }
 
     @Example
@@ -148,7 +148,7 @@ class RecordFormatProperties {
         int[] swapped = checksums.clone();
         swapped[i] = checksums[i + 1];
         swapped[i + 1] = checksums[i];
-        assertEquals(checksums[i] == checksums[i + 1], whole == digest(id, swapped), "two exchanged");
+        assertEquals(checksums[i] == checksums[i + 1], whole == digest(id, swapped), "two swapped");
     }
 
     private static long digest(long id, int[] checksums) {

@@ -146,11 +146,11 @@ class RecordReaderTest {
             {AT, -1},
         };
         for (int[] at : locations) {
-            everyWayThrows(CorruptionException.class, at[0], at[1], KEY);
+            assertEveryReadThrows(CorruptionException.class, at[0], at[1], KEY);
         }
     }
 
-    private void everyWayThrows(Class<? extends StaveException> type, int offset, int length, byte[] key) {
+    private void assertEveryReadThrows(Class<? extends StaveException> type, int offset, int length, byte[] key) {
         String what = "offset " + offset + ", length " + length;
         for (Executable way : new Executable[] {
             () -> value(offset, length, key), () -> verify(offset, length, key), () -> lend(offset, length, key)
@@ -164,10 +164,10 @@ class RecordReaderTest {
     @Test
     void recordWithDifferentKeyIsReportedAsHashCollision() {
         int length = put(AT, KEY, VALUE, 42, 0);
-        everyWayThrows(KeyCollisionException.class, AT, length, "the kex".getBytes(UTF_8));
-        everyWayThrows(KeyCollisionException.class, AT, length, "the ke".getBytes(UTF_8));
-        everyWayThrows(KeyCollisionException.class, AT, length, "the key, and more".getBytes(UTF_8));
-        everyWayThrows(KeyCollisionException.class, AT, length, new byte[60_000]);
+        assertEveryReadThrows(KeyCollisionException.class, AT, length, "the kex".getBytes(UTF_8));
+        assertEveryReadThrows(KeyCollisionException.class, AT, length, "the ke".getBytes(UTF_8));
+        assertEveryReadThrows(KeyCollisionException.class, AT, length, "the key, and more".getBytes(UTF_8));
+        assertEveryReadThrows(KeyCollisionException.class, AT, length, new byte[60_000]);
     }
 
     /** A flipped bit must never yield a wrong value or be misreported as a key collision. */
@@ -177,7 +177,7 @@ class RecordReaderTest {
             int length = put(AT, KEY, VALUE, 42, expiry);
             for (int bit = 0; bit < 8 * length; bit++) {
                 flip(bit);
-                everyWayThrows(CorruptionException.class, AT, length, KEY);
+                assertEveryReadThrows(CorruptionException.class, AT, length, KEY);
                 flip(bit);
             }
             assertArrayEquals(VALUE, value(AT, length, KEY));
@@ -195,12 +195,12 @@ class RecordReaderTest {
                 assertEquals(length, put(AT, KEY, value, 42, expiry));
                 for (int bit = 0; bit < 8 * length; bit += bit < 8 * 64 ? 1 : 501) {
                     flip(bit);
-                    everyWayThrows(CorruptionException.class, AT, length, KEY);
+                    assertEveryReadThrows(CorruptionException.class, AT, length, KEY);
                     flip(bit);
                 }
-                everyWayThrows(CorruptionException.class, AT, length - 1, KEY);
-                everyWayThrows(CorruptionException.class, AT, length + 1, KEY);
-                everyWayThrows(KeyCollisionException.class, AT, length, "the kex".getBytes(UTF_8));
+                assertEveryReadThrows(CorruptionException.class, AT, length - 1, KEY);
+                assertEveryReadThrows(CorruptionException.class, AT, length + 1, KEY);
+                assertEveryReadThrows(KeyCollisionException.class, AT, length, "the kex".getBytes(UTF_8));
                 assertArrayEquals(value, value(AT, length, KEY));
                 assertEquals(ByteBuffer.wrap(value), lend(AT, length, KEY).value());
             }
@@ -218,7 +218,7 @@ class RecordReaderTest {
         byte[] key = new byte[6000];
         put(AT, key, VALUE, 42, 0);
         for (int wrong = 4097; wrong < 6000; wrong += 97) {
-            everyWayThrows(CorruptionException.class, AT, wrong, key);
+            assertEveryReadThrows(CorruptionException.class, AT, wrong, key);
         }
     }
 
@@ -227,7 +227,7 @@ class RecordReaderTest {
         int length = put(AT, KEY, VALUE, 42, 0);
         for (int wrong = RecordFormat.HEADER_LENGTH; wrong < length + 100; wrong++) {
             if (wrong != length) {
-                everyWayThrows(CorruptionException.class, AT, wrong, KEY);
+                assertEveryReadThrows(CorruptionException.class, AT, wrong, KEY);
             }
         }
     }
@@ -239,11 +239,11 @@ class RecordReaderTest {
         for (int i = 0; i < 2000; i++) {
             random.nextBytes(noise);
             memory.put(AT, noise);
-            everyWayThrows(CorruptionException.class, AT, 20 + random.nextInt(180), KEY);
+            assertEveryReadThrows(CorruptionException.class, AT, 20 + random.nextInt(180), KEY);
         }
         Arrays.fill(noise, (byte) 0);
         memory.put(AT, noise);
-        everyWayThrows(CorruptionException.class, AT, 36, KEY);
+        assertEveryReadThrows(CorruptionException.class, AT, 36, KEY);
     }
 
     /** The lengths add up, although the value length is negative. */
@@ -253,7 +253,7 @@ class RecordReaderTest {
         RecordFormat.putHeader(memory, AT, RecordFormat.PUT, RecordFormat.EXPIRY, 42, KEY.length, 0);
         int valueLengthAt = AT + 4;
         memory.putInt(valueLengthAt, 2 - RecordFormat.EXPIRY_LENGTH);
-        everyWayThrows(CorruptionException.class, AT, length, KEY);
+        assertEveryReadThrows(CorruptionException.class, AT, length, KEY);
     }
 
     @Test
@@ -262,7 +262,7 @@ class RecordReaderTest {
         byte[] image = new byte[length];
         memory.get(AT, image);
         memory.put(AT + 1000, image);
-        everyWayThrows(CorruptionException.class, AT + 1000, length, KEY);
+        assertEveryReadThrows(CorruptionException.class, AT + 1000, length, KEY);
     }
 
     /** The page is gone because the disk failed or the file was truncated. */
@@ -281,12 +281,12 @@ class RecordReaderTest {
 
             @Override
             public ByteBuffer lend(int offset, int length) {
-                throw new AssertionError("nothing was verified");
+                throw new AssertionError("the record was not verified");
             }
 
             @Override
             public void endLoan() {
-                throw new AssertionError("nothing was lent");
+                throw new AssertionError("the callback was not called");
             }
 
             @Override

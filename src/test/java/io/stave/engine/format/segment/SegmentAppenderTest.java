@@ -110,7 +110,7 @@ class SegmentAppenderTest {
         assertTrue(ahead.isEmpty());
         ahead.reserve(50_000);
         ahead.advance(50_000, 10);
-        assertTrue(ahead.fits(49_000), "as long as is known now");
+        assertTrue(ahead.fits(49_000), "the capacity set on activation applies");
         assertFalse(ahead.fits(50_001));
         assertEquals(SegmentHeader.LENGTH + SegmentLink.LENGTH + 50_000, ahead.position());
         try (ReadableFile file = directory.open(ahead.segment().name())) {
@@ -134,7 +134,7 @@ class SegmentAppenderTest {
             assertArrayEquals(all, seen);
             assertEquals(SegmentHeader.LENGTH + all.length, appender.segment().length());
         }
-        assertTrue(retired.size() >= 3, "mappings grow by doubling, and the shorter ones are given back");
+        assertTrue(retired.size() >= 3, "mappings grow by doubling, and the old ones are retired");
         assertEquals(new HashSet<>(retired).size(), retired.size());
         assertFalse(retired.contains(appender.segment().mapping()));
     }
@@ -189,7 +189,7 @@ class SegmentAppenderTest {
             System.arraycopy(bytes, 0, expected, at, length);
             at += length;
             boolean overZeros = directory.overwrites() > before;
-            assertFalse(overZeros && length > 1_536, "a system call would take less");
+            assertFalse(overZeros && length > 1_536, "a write call is cheaper for a large append");
             stored += overZeros ? 1 : 0;
             few += length <= 1_536 ? 1 : 0;
         }
@@ -198,7 +198,7 @@ class SegmentAppenderTest {
         appender.segment().bytes().get(SegmentHeader.LENGTH, seen);
         assertArrayEquals(Arrays.copyOf(expected, at), seen);
         append(filled(100));
-        assertEquals(stored, directory.overwrites(), "what is forced next is written");
+        assertEquals(stored, directory.overwrites(), "an append that will be synced uses a write call");
     }
 
     /** Each page cache block is written in one call and mapped whole. */
@@ -243,7 +243,7 @@ class SegmentAppenderTest {
         appender.close();
         int writes = directory.count(FileOp.WRITE, name -> true);
         last.run();
-        assertEquals(writes, directory.count(FileOp.WRITE, name -> true), "nobody needs them any more");
+        assertEquals(writes, directory.count(FileOp.WRITE, name -> true), "a zero fill after close writes nothing");
     }
 
     /** Excess zeros would stay on disk. */
@@ -285,15 +285,18 @@ class SegmentAppenderTest {
             store(filled(1_000));
         }
         long stored = directory.overwrites();
-        assertTrue(stored > 1_500, "after a while without a force they are stored again");
+        assertTrue(stored > 1_500, "mapped writes resume after a period without fsync");
         assertTrue(appender.force());
         store(filled(1_000));
-        assertEquals(stored + 1, directory.overwrites(), "one force is no harm");
+        assertEquals(stored + 1, directory.overwrites(), "a single fsync does not disable mapped writes");
         for (int i = 0; i < 100; i++) {
             assertTrue(appender.force());
             store(filled(1_000));
         }
-        assertEquals(stored + 1, directory.overwrites(), "also where zeros are left to store over");
+        assertEquals(
+                stored + 1,
+                directory.overwrites(),
+                "frequent fsyncs disable mapped writes even over zero-filled space");
     }
 
     @Test
@@ -313,7 +316,7 @@ class SegmentAppenderTest {
         assertEquals(200_000, appender.maxCapacity());
         append(filled(99_000));
         assertFalse(appender.fits(2000));
-        assertFalse(appender.stretch(2000, 100_000), "as long as any may get");
+        assertFalse(appender.stretch(2000, 100_000), "the capacity is already at the given maximum");
         assertTrue(appender.stretch(2000, 200_000));
         assertTrue(appender.fits(2000));
         append(filled(90_000));
@@ -420,7 +423,7 @@ class SegmentAppenderTest {
                 boolean kept = i < SegmentHeader.LENGTH + 5000;
                 assertTrue(kept || bytes[i] == 0, "offset " + i);
             }
-            assertEquals(7, bytes[SegmentHeader.LENGTH + 4999], "what was there before stays");
+            assertEquals(7, bytes[SegmentHeader.LENGTH + 4999], "earlier data is preserved");
             assertEquals(SegmentHeader.LENGTH + 5000, appender.position());
         }
     }
@@ -503,12 +506,12 @@ class SegmentAppenderTest {
         append(filled(1000));
         directory.open(gate);
         force.join();
-        assertEquals(first, appender.forced(), "what came during the force may not be covered");
+        assertEquals(first, appender.forced(), "the fsync does not cover appends made while it ran");
         appender.force();
         assertEquals(appender.segment().length(), appender.forced());
         int forces = directory.count(FileOp.FORCE, name -> true);
         appender.force();
-        assertEquals(forces, directory.count(FileOp.FORCE, name -> true), "there was nothing to force");
+        assertEquals(forces, directory.count(FileOp.FORCE, name -> true), "there was nothing to sync");
     }
 
     @Test

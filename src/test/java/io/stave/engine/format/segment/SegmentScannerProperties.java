@@ -140,7 +140,8 @@ class SegmentScannerProperties {
     }
 
     @Property(tries = 300)
-    void scanNeverReturnsRandomBytesAfterTheLog(@ForAll("steps") List<Step> steps, @ForAll byte[] noise) throws IOException {
+    void scanNeverReturnsRandomBytesAfterTheLog(@ForAll("steps") List<Step> steps, @ForAll byte[] noise)
+            throws IOException {
         SegmentImage image = image(steps);
         int end = image.end();
         byte[] file = image.raw(noise).toBytes();
@@ -156,8 +157,8 @@ class SegmentScannerProperties {
             throws IOException {
         List<Seen> seen = new ArrayList<>();
         ScanResult result = image.scan(file, file.length, increasing, seen);
-        assertEquals(image.completeBelow(sound), seen, () -> "sound up to " + sound + ": " + result);
-        assertTrue(result.end() <= sound, () -> "sound up to " + sound + ": " + result);
+        assertEquals(image.completeBelow(sound), seen, () -> "intact up to " + sound + ": " + result);
+        assertTrue(result.end() <= sound, () -> "intact up to " + sound + ": " + result);
         assertTrue(result.end() <= result.stoppedAt());
         assertTrue(result.synced() <= result.end());
         // The accepted prefix is a valid segment: recovery truncates there, and a rescan finds the same records (I10).

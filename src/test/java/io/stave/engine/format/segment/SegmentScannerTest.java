@@ -125,7 +125,7 @@ class SegmentScannerTest {
         assertEquals(
                 Stop.LIMIT,
                 image.scan(image.toBytes(), image.end(), false, seen).stop(),
-                "any order in a merged one");
+                "a merge output may hold records in any order");
         assertEquals(3, seen.size());
     }
 
@@ -225,7 +225,7 @@ class SegmentScannerTest {
                 header, image.end(), RecordFormat.PUT, 0, 2, RecordFormat.MAX_KEY, RecordFormat.MAX_VALUE);
         long before = Allocations.ofThisThread();
         ScanResult result = image.scan(bytes, seen);
-        assertTrue(Allocations.ofThisThread() - before < 1024 * 1024, "memory for a length that cannot be");
+        assertTrue(Allocations.ofThisThread() - before < 1024 * 1024, "allocated memory for an invalid length");
         assertEquals(Stop.DAMAGE, result.stop());
         header.putInt(image.end() + 4, -1);
         assertEquals(Stop.DAMAGE, image.scan(bytes, seen).stop());

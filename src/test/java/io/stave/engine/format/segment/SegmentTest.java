@@ -76,14 +76,14 @@ class SegmentTest {
 
     @Test
     void keptTombstonesAreRecheckedOnceOlderDataIsReclaimed() {
-        assertFalse(segment.tombstonesDue(), "there is none");
+        assertFalse(segment.tombstonesDue(), "the segment has no tombstones");
         segment.addTombstone(50);
         assertTrue(segment.tombstonesDue());
         segment.markTombstonesEvaluated(100);
         assertTrue(segment.tombstonesEvaluated());
         assertFalse(segment.tombstonesDue());
         segment.olderReclaimed(99);
-        assertFalse(segment.tombstonesEvaluated(), "a merge by hand may look again");
+        assertFalse(segment.tombstonesEvaluated(), "a manual merge may check them again");
         assertFalse(segment.tombstonesDue());
         segment.olderReclaimed(1);
         assertTrue(segment.tombstonesDue());

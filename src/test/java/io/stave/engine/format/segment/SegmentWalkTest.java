@@ -98,7 +98,7 @@ class SegmentWalkTest {
             assertThrows(CorruptionException.class, this::rest);
             byte[] zeros = Arrays.copyOf(Arrays.copyOf(image.toBytes(), cut), image.end());
             open(zeros, SegmentHeader.LENGTH, image.end());
-            assertThrows(CorruptionException.class, this::rest, "zeros are no legal tail here");
+            assertThrows(CorruptionException.class, this::rest, "a zero-filled tail is invalid here");
         }
     }
 

@@ -53,11 +53,11 @@ class SyncMarkerSearchProperties {
         SegmentImage image = new SegmentImage().put("a", "1");
         int first = image.end();
         image.syncMarker(first).raw(new byte[window - 500]).syncMarker(first + 1);
-        assertEquals(first + 1, beforeZeros(image, 64), "fewer zeros than a window are looked through");
+        assertEquals(first + 1, beforeZeros(image, 64), "a run of zeros shorter than the read buffer is skipped");
         image.raw(new byte[2 * window + 100]).syncMarker(first + 2).raw(new byte[100]);
         assertEquals(first + 1, beforeZeros(image, 64));
         assertEquals(first + 2, search(image, image.toBytes(), 64));
-        assertEquals(0, beforeZeros(image, image.end() - 3L * window / 2), "nothing but zeros from here on");
+        assertEquals(0, beforeZeros(image, image.end() - 3L * window / 2), "only zeros follow");
     }
 
     private static long beforeZeros(SegmentImage image, long from) throws IOException {
