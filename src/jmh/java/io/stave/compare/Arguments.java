@@ -2,16 +2,16 @@ package io.stave.compare;
 
 import io.stave.compare.peer.Peer;
 import io.stave.compare.peer.Peers;
-import io.stave.compare.result.Run;
+import io.stave.compare.result.Measurement;
 import io.stave.compare.work.Workload;
 import io.stave.compare.work.Workloads;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The options of a benchmark run.
@@ -25,7 +25,7 @@ import java.util.Map;
  * @param timeoutSeconds the timeout of each process
  * @param heap the heap size of every process, or empty for each peer's default
  * @param directory where stores are created, on the file system to be measured
- * @param onto the result file of an earlier run to extend, or empty
+ * @param docs where the report is written
  * @param output the result file
  * @param jdk the home of the JDK that runs the workloads, or empty for the current one
  * @param jdk22 the home of a JDK 22 or newer, for peers that need it, or empty
@@ -42,7 +42,7 @@ record Arguments(
         long timeoutSeconds,
         String heap,
         Path directory,
-        String onto,
+        Path docs,
         Path output,
         String jdk,
         String jdk22,
@@ -55,13 +55,13 @@ record Arguments(
         DEFAULTS.put("peers", "all");
         DEFAULTS.put("works", "all");
         DEFAULTS.put("keys", "2000000");
-        DEFAULTS.put("value", "100,1024,16384");
+        DEFAULTS.put("value", "1000,100");
         DEFAULTS.put("rounds", "3");
         DEFAULTS.put("seconds", "5");
         DEFAULTS.put("timeout", "1800");
         DEFAULTS.put("heap", "");
         DEFAULTS.put("dir", "target/bench");
-        DEFAULTS.put("onto", "");
+        DEFAULTS.put("docs", "docs");
         DEFAULTS.put("out", "");
         DEFAULTS.put("jdk", "");
         DEFAULTS.put("jdk22", orEmpty(System.getenv("STAVE_BENCH_JDK22")));
@@ -74,18 +74,10 @@ record Arguments(
             "peers", "stave,rocksdb-tuned,lmdb,halodb,chronicle-map,limit",
             "works", "durable-16,load,reopen,get-1,miss-1,overwrite",
             "keys", "200000",
-            "value", "100,1024",
+            "value", "1000,100",
             "rounds", "1",
             "seconds", "1",
             "timeout", "60");
-
-    /** The extra run of {@code bench all}, which shows how the cost of an operation grows with the key count. */
-    private static final List<String> SCALE = List.of(
-            "--peers=stave,rocksdb-tuned,limit",
-            "--works=load,reopen,get-1,miss-1",
-            "--keys=1M,10M,100M",
-            "--value=100",
-            "--rounds=1");
 
     static Arguments parse(List<String> words) {
         return parse(Map.of(), words);
@@ -99,29 +91,23 @@ record Arguments(
         return parse(Map.of("peers", "stave,rocksdb,lmdb", "keys", "1k,10M,100M"), words);
     }
 
-    /** Arguments that append the scaling workloads to a run, with the same directory and process options. */
-    static Arguments scale(List<String> words, Path run) {
-        List<String> all = new ArrayList<>(words);
-        all.addAll(SCALE);
-        all.add("--onto=" + run);
-        all.add("--out=" + run);
-        return parse(Map.of(), all);
+    static Arguments publish(List<String> words) {
+        return parse(Published.OPTIONS, words);
     }
 
-    private static Arguments parse(Map<String, String> form, List<String> words) {
+    private static Arguments parse(Map<String, String> overrides, List<String> words) {
         Map<String, String> options = new LinkedHashMap<>(DEFAULTS);
-        options.putAll(form);
+        options.putAll(overrides);
         for (String word : words) {
             int equals = word.indexOf('=');
             String name = equals < 0 || !word.startsWith("--") ? "" : word.substring(2, equals);
             if (!options.containsKey(name)) {
-                throw new IllegalArgumentException(
-                        "not understood: " + word + "; there are --" + String.join("=, --", options.keySet()) + "=");
+                throw new IllegalArgumentException("unknown option: " + word + "; the options are --"
+                        + String.join("=, --", options.keySet()) + "=");
             }
             options.put(name, word.substring(equals + 1));
         }
         Path directory = Path.of(options.get("dir")).toAbsolutePath();
-        String onto = options.get("onto");
         String output = options.get("out");
         return new Arguments(
                 peers(options.get("peers")),
@@ -133,7 +119,7 @@ record Arguments(
                 Long.parseLong(options.get("timeout")),
                 options.get("heap"),
                 directory,
-                onto,
+                Path.of(options.get("docs")),
                 output.isEmpty()
                         ? directory.resolve("run-" + System.currentTimeMillis() / 1000 + ".json")
                         : Path.of(output),
@@ -183,22 +169,32 @@ record Arguments(
     Map<String, String> facts() {
         Map<String, String> facts = new LinkedHashMap<>();
         facts.put("rounds", Integer.toString(rounds));
-        facts.put("seconds a timed work", Double.toString(seconds));
-        facts.put("seconds until a process is given up", Long.toString(timeoutSeconds));
-        facts.put("heap", heap.isEmpty() ? "512 MiB; 4 GiB for peers that cache on the heap" : heap);
-        facts.put("java of the works", jdk.isEmpty() ? "the same" : jdk);
-        facts.put(
-                "java of peers that need 22",
-                jdk22.isEmpty() ? "none" : Path.of(jdk22).getFileName().toString());
-        facts.put(
-                "halodb",
-                halodb.isEmpty() ? "none" : Path.of(halodb).getFileName().toString());
-        facts.put("processes started with", wrap.isEmpty() ? "nothing else" : wrap);
+        facts.put("seconds per timed workload", Double.toString(seconds));
+        facts.put("heap", heap.isEmpty() ? "512 MiB; 4 GiB for stores that cache on the heap" : heap);
+        facts.put("JDK of the workloads", fileName(jdk));
+        facts.put("JDK of stores that need 22", fileName(jdk22));
+        facts.put("HaloDB", fileName(halodb));
+        facts.put("command prefix", wrap);
+        facts.values().removeIf(String::isEmpty);
         return facts;
     }
 
-    /** {@return the earlier run to extend} */
-    Run before() throws IOException {
-        return onto.isEmpty() ? Run.NOTHING : Run.read(Path.of(onto));
+    /** {@return whether these arguments cover the workload, peer and size of a measurement} */
+    boolean covers(Measurement one) {
+        return works.stream().anyMatch(work -> work.name().equals(one.work()))
+                && peers.stream().anyMatch(peer -> peer.name().equals(one.peer()))
+                && keys.contains(one.keys())
+                && values.contains(one.valueBytes());
+    }
+
+    /** {@return what these arguments select, as options} */
+    String scope() {
+        return "`--works=" + works.stream().map(Workload::name).collect(Collectors.joining(","))
+                + " --peers=" + peers.stream().map(Peer::name).collect(Collectors.joining(","))
+                + " --value=" + values.stream().map(String::valueOf).collect(Collectors.joining(",")) + "`";
+    }
+
+    private static String fileName(String path) {
+        return Path.of(path).getFileName().toString();
     }
 }

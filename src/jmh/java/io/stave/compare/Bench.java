@@ -1,40 +1,30 @@
 package io.stave.compare;
 
+import io.stave.compare.Coordinator.Selection;
 import io.stave.compare.report.Report;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * Compares Stave with other stores.
- *
- * <pre>
- *   bench run [--peers=... --works=... --keys=... --value=... --rounds=... --seconds=... --dir=... --out=...]
- *   bench quick [same options]
- *   bench restart [--peers=... --keys=... --rounds=... --dir=...]
- *   bench report RUN.json [output directory]
- *   bench server [rounds]      the server against Redis
- *   bench cluster [rounds]     a cluster against etcd
- *   bench changes [rounds [divisor]]   the change feed against etcd's
- *   bench all [same options]   run, then write the report
- * </pre>
- */
+/** Compares Stave with other stores. {@link #USAGE} lists the subcommands. */
 public final class Bench {
     private static final String USAGE = """
             ./bench quick                     five minutes: fewer keys, peers and workloads, one round
-            ./bench all                       everything, then docs/PERFORMANCE.md: many hours
+            ./bench publish                   the published results, with their pages and charts: 25 minutes, 10 GB of disk
+            ./bench publish --works=LIST      repeats a part and keeps the other results; also --peers= and --value=
             ./bench run [options]             selected workloads, written to a JSON file
             ./bench restart [options]         open and close with up to 100 million keys: 12 minutes, 12 GB of disk
             ./bench compression DIRECTORY     disk use and gets with zstd; reads "apt-cache dumpavail" from standard input
             ./bench server [TURNS]            the server against Redis, which must be installed: ten minutes
             ./bench cluster [TURNS]           a three-node cluster against etcd, which must be installed: ten minutes
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
-            ./bench report RUN.json           docs/PERFORMANCE.md and its charts from that file
+            ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
             options (lists are comma-separated): --peers= --works= --keys= --value= --rounds= --seconds=
               --timeout=SECONDS --heap=1g --dir=WHERE --out=FILE --jdk=HOME --jdk22=HOME --halodb=JAR
-              --onto=RUN.json: extends that run with additional rounds
+              --docs=WHERE publish writes to
               --wrap='COMMAND that prefixes every process, for example to limit its memory'""";
 
     private Bench() {}
@@ -48,13 +38,13 @@ public final class Bench {
             switch (verb) {
                 case "run" -> end(run(Arguments.parse(rest)));
                 case "quick" -> end(run(Arguments.quick(rest)));
-                case "all" -> all(rest);
+                case "publish" -> end(publish(rest));
                 case "restart" -> RestartBench.run(Arguments.restart(rest));
                 case "compression" -> CompressionBench.main(new String[] {rest.get(0)});
                 case "server" -> ServerBench.run(rest);
                 case "cluster" -> ClusterBench.run(rest);
                 case "changes" -> ChangesBench.run(rest);
-                case "report" -> report(Path.of(rest.get(0)), Path.of(rest.size() > 1 ? rest.get(1) : "docs"));
+                case "report" -> report(rest);
                 default -> fail(USAGE);
             }
         } catch (IllegalArgumentException | java.util.NoSuchElementException | IndexOutOfBoundsException e) {
@@ -63,17 +53,21 @@ public final class Bench {
     }
 
     private static Run run(Arguments arguments) throws Exception {
-        Run run = new Coordinator(arguments, System.out).run(arguments.before());
+        Run run = new Coordinator(arguments, Selection.ALL, System.out).run(Run.NOTHING, arguments.output());
         System.out.println("results: " + arguments.output());
         return run;
     }
 
-    private static void all(List<String> words) throws Exception {
-        Arguments arguments = Arguments.parse(words);
-        run(arguments);
-        Run run = run(Arguments.scale(words, arguments.output()));
-        report(arguments.output(), Path.of("docs"));
-        end(run);
+    private static Run publish(List<String> words) throws Exception {
+        Arguments arguments = Arguments.publish(words);
+        Path saved = arguments.docs().resolve(Report.DATA);
+        boolean partial = words.stream().anyMatch(word -> word.matches("--(works|peers|value)=.*"));
+        Run before = partial && Files.exists(saved) ? Run.read(saved) : Run.NOTHING;
+        // An interrupted run leaves the published results alone, and its own in the output file.
+        System.out.println("results so far: " + arguments.output());
+        Run run = new Coordinator(arguments, Published::includes, System.out).run(before, arguments.output());
+        report(run, arguments.docs());
+        return run;
     }
 
     /** Exits with an error if any measurement failed. */
@@ -83,8 +77,13 @@ public final class Bench {
         System.exit(failed ? 1 : 0);
     }
 
-    private static void report(Path json, Path docs) throws Exception {
-        new Report(Run.read(json)).write(docs);
+    private static void report(List<String> words) throws Exception {
+        Path docs = Path.of(words.size() > 1 ? words.get(1) : "docs");
+        report(Run.read(words.isEmpty() ? docs.resolve(Report.DATA) : Path.of(words.get(0))), docs);
+    }
+
+    private static void report(Run run, Path docs) throws Exception {
+        new Report(run).write(docs);
         System.out.println("written: " + docs.resolve(Report.PAGE));
     }
 

@@ -23,20 +23,26 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Runs all workloads against all peers, round by round, and rewrites the result file after each peer. A run that
- * extends an earlier one gets its own rounds, because results are compared only within a round.
- */
+/** Runs the selected workloads against all peers, round by round, and rewrites the result file after each peer. */
 final class Coordinator {
     private static final long SEED = 20_260_101;
 
+    /** Chooses among the combinations of a run's arguments. */
+    interface Selection {
+        Selection ALL = (work, peer, way, valueBytes) -> true;
+
+        boolean includes(String work, String peer, WriteMethod way, int valueBytes);
+    }
+
     private final Arguments arguments;
+    private final Selection selection;
     private final PrintStream out;
     private final List<Measurement> measurements = new ArrayList<>();
     private final Path scratch;
     private final Launcher launcher;
 
-    Coordinator(Arguments arguments, PrintStream out) throws IOException {
+    Coordinator(Arguments arguments, Selection selection, PrintStream out) throws IOException {
+        this.selection = selection;
         this.arguments = arguments;
         this.out = out;
         Files.createDirectories(arguments.directory());
@@ -44,21 +50,22 @@ final class Coordinator {
         launcher = new Launcher(arguments, scratch.resolve("stderr"));
     }
 
-    Run run(Run before) throws IOException, InterruptedException {
+    /** Returns the earlier run with the selected measurements replaced. */
+    Run run(Run before, Path output) throws IOException, InterruptedException {
         Map<String, String> facts = new LinkedHashMap<>(Machine.facts(arguments.directory()));
         facts.putAll(arguments.facts());
         measurements.addAll(before.measurements());
-        int first = before.rounds();
-        Run run = new Run(before.factsWith(facts), before.peersWith(peerFacts()), measurements);
+        measurements.removeIf(arguments::covers);
+        Run run = new Run(before.factsWith(facts, arguments.scope()), before.peersWith(peerFacts()), measurements);
         Thread interrupted = new Thread(() -> Directories.deleteQuietly(scratch));
         Runtime.getRuntime().addShutdownHook(interrupted);
         try {
-            for (int round = first; round < first + arguments.rounds(); round++) {
+            for (int round = 0; round < arguments.rounds(); round++) {
                 for (long keys : arguments.keys()) {
                     for (int valueBytes : arguments.values()) {
                         for (Peer peer : inTurn(arguments.peers(), round)) {
                             new Chain(round, peer, keys, valueBytes).run();
-                            run.write(arguments.output());
+                            run.write(output);
                         }
                     }
                 }
@@ -76,10 +83,10 @@ final class Coordinator {
      */
     static <T> List<T> inTurn(List<T> all, int round) {
         List<T> turned = new ArrayList<>(all);
-        if (round % 2 == 1) {
-            Collections.reverse(turned);
-        }
         Collections.rotate(turned, -round);
+        if (round % 2 == 1) {
+            Collections.reverse(turned.subList(1, turned.size()));
+        }
         return turned;
     }
 
@@ -112,6 +119,8 @@ final class Coordinator {
         /** Why there is no loaded store: empty if there is one, null before the load was attempted. */
         private String noStore;
 
+        private boolean overwritten;
+
         Chain(int round, Peer peer, long keys, int valueBytes) {
             this.round = round;
             this.peer = peer;
@@ -126,6 +135,9 @@ final class Coordinator {
                     continue;
                 }
                 for (WriteMethod way : work.ways(peer)) {
+                    if (!selection.includes(work.name(), peer.name(), way, valueBytes)) {
+                        continue;
+                    }
                     String why = whyNot(work);
                     if (why != null) {
                         keep(work.name(), way, 0, Launcher.Ended.badly(Status.SKIPPED, why));
@@ -159,10 +171,19 @@ final class Coordinator {
         private void load(Workload work, WriteMethod way) throws IOException, InterruptedException {
             if (peer instanceof LimitPeer || way != peer.ways().get(0)) {
                 measureEmpty(work, way);
-            } else if (noStore == null) {
-                Launcher.Ended ended = measure(work, way, loaded);
-                noStore = ended.status() == Status.OK ? "" : "its load " + ended.status() + ": " + ended.reason();
+            } else {
+                noStore = problem(work.name(), measure(work, way, loaded));
             }
+        }
+
+        /** Runs a workload that was not selected, only for the store that it leaves. */
+        private void prepare(String work) throws IOException, InterruptedException {
+            Files.createDirectories(loaded);
+            noStore = problem(work, launcher.run(work, context(peer.ways().get(0), loaded)));
+        }
+
+        private static String problem(String work, Launcher.Ended ended) {
+            return ended.status() == Status.OK ? "" : "its " + work + " " + ended.status() + ": " + ended.reason();
         }
 
         private void measureEmpty(Workload work, WriteMethod way) throws IOException, InterruptedException {
@@ -172,7 +193,14 @@ final class Coordinator {
         }
 
         private void measureLoaded(Workload work, WriteMethod way) throws IOException, InterruptedException {
-            load(Workloads.named(Workloads.LOAD), peer.ways().get(0));
+            if (noStore == null) {
+                prepare(Workloads.LOAD);
+            }
+            if (noStore.isEmpty() && work.needs() == Workload.Needs.OVERWRITTEN && !overwritten) {
+                prepare(Workloads.OVERWRITE);
+            }
+            overwritten |=
+                    work.needs() == Workload.Needs.OVERWRITTEN || work.name().equals(Workloads.OVERWRITE);
             if (!noStore.isEmpty()) {
                 keep(work.name(), way, 0, Launcher.Ended.badly(Status.FAILED, noStore));
                 return;

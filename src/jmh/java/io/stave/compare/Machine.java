@@ -18,9 +18,9 @@ final class Machine {
     static Map<String, String> facts(Path directory) throws IOException, InterruptedException {
         Map<String, String> facts = new LinkedHashMap<>();
         facts.put("started", Instant.now().truncatedTo(ChronoUnit.SECONDS).toString());
-        facts.put("commit", said("git", "describe", "--always", "--dirty"));
-        facts.put("processor", found("/proc/cpuinfo", "model name\\s*: (.*)"));
-        facts.put("processors", Integer.toString(Runtime.getRuntime().availableProcessors()));
+        facts.put("commit", commit());
+        facts.put("CPU", found("/proc/cpuinfo", "model name\\s*: (.*)"));
+        facts.put("CPUs", Integer.toString(Runtime.getRuntime().availableProcessors()));
         facts.put("memory", found("/proc/meminfo", "MemTotal:\\s*(.*)"));
         facts.put("kernel", System.getProperty("os.name") + " " + System.getProperty("os.version"));
         facts.put("file system", Files.getFileStore(directory).type());
@@ -29,9 +29,15 @@ final class Machine {
         facts.put(
                 "free page reporting from order",
                 found("/sys/module/page_reporting/parameters/page_reporting_order", "(\\S+)"));
-        facts.put("load before the run", found("/proc/loadavg", "(\\S+ \\S+ \\S+)"));
+        facts.put("load average before the run", found("/proc/loadavg", "(\\S+ \\S+ \\S+)"));
         facts.put("java", System.getProperty("java.vm.name") + " " + System.getProperty("java.vm.version"));
         return facts;
+    }
+
+    /** Changes to the documentation do not count, because a run writes some. */
+    private static String commit() throws InterruptedException {
+        String changes = said("git", "status", "--porcelain", "--", "pom.xml", "src/main", "src/jmh");
+        return said("git", "rev-parse", "--short", "HEAD") + (changes.equals("unknown") ? "" : " with local changes");
     }
 
     private static String found(String file, String pattern) {

@@ -4,6 +4,7 @@ import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.work.Results;
 import java.util.Locale;
+import java.util.Map;
 
 /** Prints the progress of a run, one line per process. */
 final class Progress {
@@ -26,10 +27,15 @@ final class Progress {
             return what + "  " + one.status() + ": "
                     + (reason.length() > MAX_REASON_LENGTH ? reason.substring(0, MAX_REASON_LENGTH) + "…" : reason);
         }
-        Double opened = one.figures().get("openSeconds");
-        String figure = opened != null
-                ? String.format(Locale.ROOT, "%,12.3f s", opened)
-                : String.format(Locale.ROOT, "%,12.0f /s", one.figures().getOrDefault(Results.RATE, 0.0));
+        Map<String, Double> figures = one.figures();
+        String figure;
+        if (figures.containsKey("openSeconds")) {
+            figure = String.format(Locale.ROOT, "%,12.3f s", figures.get("openSeconds"));
+        } else if (figures.containsKey(Results.RATE)) {
+            figure = String.format(Locale.ROOT, "%,12.0f /s", figures.get(Results.RATE));
+        } else {
+            figure = String.format(Locale.ROOT, "%,12.0f µs put p99", figures.get("putP99Micros"));
+        }
         return what + figure + String.format(Locale.ROOT, "  (%.1f s)", one.seconds());
     }
 }

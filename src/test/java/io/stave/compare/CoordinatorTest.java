@@ -14,11 +14,14 @@ class CoordinatorTest {
 
     @Test
     void eachRoundStartsWithADifferentPeer() {
-        Set<String> first = new HashSet<>();
-        for (int round = 0; round < 3; round++) {
-            List<String> turned = Coordinator.inTurn(ALL, round);
-            assertEquals(Set.copyOf(ALL), Set.copyOf(turned));
-            assertTrue(first.add(turned.get(0)), "round " + round);
+        for (int count = 3; count <= ALL.size(); count++) {
+            List<String> peers = ALL.subList(0, count);
+            Set<String> first = new HashSet<>();
+            for (int round = 0; round < 3; round++) {
+                List<String> turned = Coordinator.inTurn(peers, round);
+                assertEquals(Set.copyOf(peers), Set.copyOf(turned));
+                assertTrue(first.add(turned.get(0)), count + " peers, round " + round);
+            }
         }
     }
 

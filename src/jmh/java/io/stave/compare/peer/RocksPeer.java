@@ -74,7 +74,7 @@ final class RocksPeer extends NamedPeer {
                 "increase_parallelism(number of processors, at least 2): flushes and compactions in parallel (Tuning Guide)",
                 "bytes_per_sync = 1 MiB: smooths writeback (Setup Options and Basic Tuning)",
                 "bloom filter of 10 bits per key, hash index in data blocks with utilization 0.75, whole keys in a memtable bloom "
-                        + "filter of 2 %: what OptimizeForPointLookup sets; index and filters stay in memory with the open files",
+                        + "filter of 2%: what OptimizeForPointLookup sets; index and filters stay in memory with the open files",
                 "block cache of 2 GiB, HyperClockCache: recommended over LRUCache (cache.h)",
                 "block_size stays 4 KiB, and not 16 KiB as in Setup Options and Basic Tuning: a get of one record reads less",
                 "recycle_log_file_num = 4 in durable workloads: fdatasync need not write the inode too once logs are used "

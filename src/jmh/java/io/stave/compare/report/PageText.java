@@ -1,166 +1,216 @@
 package io.stave.compare.report;
 
 import io.stave.compare.result.Run;
+import io.stave.compare.work.Results;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
 /** The explanatory text of the report. */
 final class PageText {
-    private static final List<String> REASONS = List.of(
-            "**Small values.** Chronicle Map overwrites in place and verifies nothing. Stave verifies a "
-                    + "checksum with each get, and merges what overwriting leaves behind. A record has 20 bytes of "
-                    + "overhead, and its hint repeats the key.",
-            "**Puts during a merge.** A merge competes with the writers for the processors and the disk.",
-            "**Ordered access.** RocksDB and LMDB keep values in the order of their keys. Stave merges the "
-                    + "keys of all segments, and reads each value where it was written.");
+    private static final String ROCKSDB = "rocksdb-tuned";
 
     private static final List<String> METHOD = List.of(
-            "Each workload runs in its own process, after all earlier writes have been synced. Each round runs "
-                    + "the stores in a different order, and ratios are computed within a round.",
-            "All stores get the same keys, values and order. Keys have 16 bytes, and values do not compress. "
-                    + "Zipfian choices are drawn again in each process.",
-            "Every timed get is checked for length and key. At the end, 2,000 values are compared byte "
-                    + "by byte and 2,000 absent keys are looked up. A wrong result fails the store.",
-            "Stores that fsync are compared only with each other. Without fsync, an acknowledged put"
-                    + " survives a process crash; † marks stores that may lose it.",
-            "A timed workload first warms up for half its duration. Loads and overwrites warm up on a "
-                    + "throwaway store. Gets, YCSB and merges first read all keys, for at most six times the "
-                    + "workload's duration.",
-            "Latency during merges is measured from when an operation is due (no coordinated omission).",
-            "Open time is measured after classes and native libraries have been loaded. After SIGKILL, a sample of the"
-                    + " acknowledged puts is looked up.",
-            "Disk is what `du` counts, bytes written are write_bytes in `/proc/self/io`, and memory is "
-                    + "RssAnon in `/proc/self/status`, the Java heap included.");
+            "Gets, YCSB, overwrites and latency use the loaded store, in that order. Each workload runs in a new JVM, after all earlier writes have been synced. Each round starts with another"
+                    + " store and reverses the direction, because one store's memory use affects the next.",
+            "All stores get the same 16-byte keys and incompressible values. Every timed get is checked for length and"
+                    + " key. At the end, 2,000 values are compared byte by byte and 2,000 absent keys are looked up.",
+            "Only durable puts fsync. In the other workloads, an acknowledged put survives a process crash.",
+            "Loads and overwrites first warm up the JVM with at most 100,000 puts into a throwaway store. Workloads that"
+                    + " read first read every key, with a time limit. Timed workloads warm up for as long as they measure.",
+            "Disk use is what `du` reports, sampled twice per second for the peak. Write amplification is write_bytes in"
+                    + " `/proc/self/io` per byte of keys and values. Memory is RssAnon, which includes the Java heap but"
+                    + " not the page cache.");
+
+    /** The description of each group of workloads, by prefix of the name. */
+    private static final List<Map.Entry<String, String>> WORKLOADS = List.of(
+            Map.entry(
+                    "load",
+                    "**Load.** One thread puts each key once, in random order, into an empty store. Timing ends with the"
+                            + " last acknowledgement. *Merges afterwards* is the time that flushes and merges then need to"
+                            + " catch up."),
+            Map.entry(
+                    "overwrite",
+                    "**Overwrite.** One thread overwrites random keys until it has written twice the data, with"
+                            + " merges running. It is timed like a load."),
+            Map.entry(
+                    "get", "**Get.** Keys are uniformly random unless noted. Every store returns a copy of the value."),
+            Map.entry("range", "**Ranges.** One thread reads keys in byte order, without values."),
+            Map.entry("ycsb", "**YCSB.** The core workloads with Zipfian keys; updates are single puts."),
+            Map.entry("durable", "**Durable put.** Each thread puts new keys into a store that starts empty."),
+            Map.entry(
+                    "latency",
+                    "**Latency.** After the overwrites, one thread puts and one gets random keys, each every 25 µs, for"
+                            + " seven times the duration of a timed workload, after a warm-up of four times. Latency counts from when an operation was"
+                            + " due, so it has no coordinated omission. It includes waking the thread, which dominates the"
+                            + " median."),
+            Map.entry(
+                    "reopen",
+                    "**Open.** The time from the call to the first value, with classes and native libraries loaded."
+                            + " After SIGKILL, a sample of the acknowledged puts is looked up."));
 
     private PageText() {}
 
-    static void introduction(StringBuilder page, Run run, Tables tables) {
-        int value = tables.values().isEmpty() ? 0 : tables.values().get(0);
-        String keys = value == 0 ? "no" : Text.count(tables.usualKeys(value));
-        page.append("# Performance\n\n");
-        paragraph(
-                page,
-                "This page compares Stave with other embedded key-value stores on the same workloads and machine, each tuned as its "
-                        + "documentation recommends. The table is for " + keys + " keys of 16 bytes with values of "
-                        + Text.valueLength(value) + ", using each store's fastest write method.");
-        paragraph(
-                page,
-                "The ratio in parentheses is Stave's speedup. **Bold** results are better than Stave's. An empty "
-                        + "cell means not measured or not supported. *Machine limit* is the same workload without a store.");
-        paragraph(
-                page,
-                "All results are from the run of " + fact(run, "started").replaceFirst("T.*", "") + " at commit "
-                        + fact(run, "commit") + ", on " + fact(run, "processors") + " processors ("
-                        + fact(run, "processor")
-                        + "). [All results](performance/RESULTS.md) cover the other sizes and workloads, latencies, memory and "
-                        + "disk, and the settings of each store. Servers are compared with Redis and etcd "
-                        + "[on a separate page](performance/SERVERS.md), and so are [restarts](performance/RESTART.md).");
-        paragraph(
-                page,
-                "The keydir takes 28 to 35 bytes of off-heap memory per key from 200,000 keys on, regardless of key length.");
+    static String introduction(Comparison main) {
+        Run run = main.run();
+        String repeated = run.facts().keySet().stream().anyMatch(name -> name.startsWith(Run.REPEATED))
+                ? " Some were [measured again](performance/RESULTS.md#machine) later."
+                : "";
+        return "# Performance\n\n"
+                + paragraph(
+                        "Stave and other embedded key-value stores, each tuned as its documentation recommends, with "
+                                + main.size() + ". The results are from commit " + fact(run, "commit")
+                                + ", measured on "
+                                + date(run) + " on " + fact(run, "CPUs") + " CPUs (" + fact(run, "CPU") + ")."
+                                + repeated);
     }
 
-    static void results(StringBuilder page, Run run) {
-        page.append("# Results\n\n");
-        paragraph(
-                page,
-                "All workloads of the run of " + fact(run, "started").replaceFirst("T.*", "") + ", which "
-                        + "[PERFORMANCE.md](../PERFORMANCE.md) summarizes and explains. Ratios are Stave's speedup.");
+    static String legend(Run run) {
+        String results = run.rounds() == 1
+                ? "Each result is from a single round."
+                : "Each result is the median of " + run.rounds() + " rounds, with minimum and maximum in parentheses.";
+        return paragraph(
+                results + " The ratio says how many times better Stave's result is; **bold** results are better"
+                        + " than Stave's. An empty cell means not supported or not measured.");
+    }
+
+    static String image(String path) {
+        return "![Bar charts of loads, overwrites, gets and durable puts per second](" + path + ")\n\n";
+    }
+
+    static String chartFooter(Comparison main) {
+        int rounds = main.run().rounds();
+        return main.size() + ", " + fact(main.run(), "CPUs") + " CPUs. Higher is better."
+                + (rounds == 1 ? "" : " Bars are medians of " + rounds + " rounds; lines span minimum to maximum.");
+    }
+
+    static String readme(Comparison main, String chart, String page) {
+        List<String> ratios = new ArrayList<>();
+        for (Map.Entry<String, String> work : List.of(
+                Map.entry("load", "loads"),
+                Map.entry("overwrite", "overwrites"),
+                Map.entry("get-1", "gets"),
+                Map.entry("durable-64", "durable puts"))) {
+            main.advantage(Metric.named(work.getKey(), Results.RATE), ROCKSDB)
+                    .ifPresent(ratio -> ratios.add(Text.times(ratio) + " for " + work.getValue()));
+        }
+        String lead = ratios.isEmpty()
+                ? ""
+                : "Relative to tuned RocksDB, throughput is "
+                        + String.join(", ", ratios).replaceFirst(", ([^,]*)$", " and $1") + ". ";
+        return image(chart)
+                + paragraph(lead + "[PERFORMANCE.md](" + page
+                        + ") has latencies, disk use, and the workloads in which other stores win.");
+    }
+
+    static String links() {
+        return paragraph("[RESULTS.md](performance/RESULTS.md) has the other results, the method and each store's"
+                        + " settings. [Servers](performance/SERVERS.md) and [restarts](performance/RESTART.md) are"
+                        + " measured separately.")
+                + paragraph(
+                        "The keydir takes 28 to 35 bytes of off-heap memory per key from 200,000 keys on, regardless"
+                                + " of key length.");
+    }
+
+    static String losses(List<String> points) {
+        return "## Where other stores win\n\n"
+                + (points.isEmpty()
+                        ? paragraph("No store beats Stave by 10% or more in these workloads.")
+                        : paragraph("Other stores beat Stave by 10% or more in these workloads:") + list(points))
+                + paragraph(
+                        "Chronicle Map overwrites in place, must be sized in advance, and neither fsyncs nor verifies"
+                                + " a checksum on a get. Stave appends, and merges (compacts) the garbage later, which costs disk"
+                                + " space, writes and CPU time. Its overhead per record matters most for small values. For"
+                                + " [ordered reads](performance/DECISIONS.md#ordered-reads), LMDB is faster.");
+    }
+
+    static String limits() {
+        return "## Limits\n\n"
+                + paragraph("Compare results only within a run: another machine, or the same one on another day, gives"
+                        + " different results and ratios. Background threads share the CPUs with the workload, and all"
+                        + " data fits in the page cache. The benchmarks do not cover compressible values, slow disks, or"
+                        + " weeks of operation.");
+    }
+
+    static String commands() {
+        return """
+                ## Measuring it again
+
+                ```
+                ./bench publish                    # this page, RESULTS.md and the README's chart: 25 minutes, 10 GB of disk
+                ./bench publish --works=overwrite  # repeat some workloads and keep the other results
+                ./bench report                     # write the pages again from performance/results.json
+                ./bench                            # list the other commands, for more stores, workloads and sizes
+                ```
+                """;
+    }
+
+    static String details(Run run) {
+        return "# Results\n\n"
+                + paragraph("More results from commit " + fact(run, "commit") + ", in addition to those in"
+                        + " [PERFORMANCE.md](../PERFORMANCE.md). [results.json](results.json) has every measurement."
+                        + " Other stores call a merge a compaction.")
+                + legend(run);
+    }
+
+    static String method(Run run) {
+        List<String> workloads = WORKLOADS.stream()
+                .filter(group ->
+                        run.measurements().stream().anyMatch(one -> one.work().startsWith(group.getKey())))
+                .map(Map.Entry::getValue)
+                .toList();
+        return "## Workloads\n\n" + list(workloads) + "## Method\n\n" + list(METHOD);
+    }
+
+    static String machine(Run run) {
+        StringBuilder text = new StringBuilder("## Machine\n\n| | |\n|---|---|\n");
+        run.facts().forEach((name, value) -> text.append(row(name, value)));
+        return text + "\n";
+    }
+
+    static String settings(Run run) {
+        StringBuilder text = new StringBuilder("## Settings of each store\n\n");
+        text.append(row("", "version", "a put survives", "with fsync", "get verifies a checksum"));
+        text.append("|---|---|---|---|---|\n");
+        for (Run.PeerFacts peer : run.peers().values()) {
+            text.append(row(
+                    peer.title(),
+                    peer.version(),
+                    guarantee(peer.unforced()),
+                    guarantee(peer.forced()),
+                    peer.verifiesOnGet() ? "yes" : "no"));
+        }
+        text.append('\n');
+        for (Run.PeerFacts peer : run.peers().values()) {
+            text.append("### ").append(peer.title()).append("\n\n").append(list(peer.settings()));
+        }
+        return text.toString();
+    }
+
+    static String list(List<String> points) {
+        return points.stream()
+                .map(point -> Text.wrap("- " + point, "  ") + "\n")
+                .collect(Collectors.joining("", "", points.isEmpty() ? "" : "\n"));
+    }
+
+    private static String paragraph(String text) {
+        return Text.wrap(text, "") + "\n\n";
+    }
+
+    private static String row(String... cells) {
+        return "| " + String.join(" | ", cells) + " |\n";
     }
 
     private static String fact(Run run, String name) {
         return run.facts().getOrDefault(name, "unknown");
     }
 
-    private static String spread(List<Double> spreads) {
-        return spreads.isEmpty()
-                ? "Each workload ran once, so the run does not show how much results vary."
-                : "Results are medians. Between minimum and maximum, half of them vary by less than "
-                        + Text.percent(spreads.get(0)) + ", and all by less than "
-                        + Text.percent(spreads.get(1) + 0.01) + ".";
+    private static String date(Run run) {
+        return fact(run, "started").replaceFirst("T.*", "");
     }
 
-    static void losses(StringBuilder page) {
-        page.append("## Where other stores win\n\n");
-        paragraph(page, "All results in which another store beats Stave by at least 10%: throughput, time and space.");
-    }
-
-    static void reasons(StringBuilder page) {
-        list(page, REASONS);
-    }
-
-    static void method(StringBuilder page) {
-        page.append("## Method\n\n");
-        list(page, METHOD);
-    }
-
-    static void commands(StringBuilder page, Run run, Tables tables) {
-        page.append("## Measuring it again\n\n");
-        page.append("```\n./bench quick      # the main workloads in five minutes\n");
-        page.append("./bench all        # everything, and this page: many hours, 100 GB of disk\n");
-        page.append(again(run, tables)).append("\n```\n\n");
-        paragraph(
-                page,
-                "Compare results only within a run: another machine, or the same one on another day, gives different results and "
-                        + "ratios. " + spread(tables.spreads())
-                        + " These benchmarks do not cover compressible values, slow disks, or weeks of operation. "
-                        + "[RESULTS.md](performance/RESULTS.md#method) describes how each workload is measured.");
-    }
-
-    /** The command that reruns the same stores at the most common data size. */
-    private static String again(Run run, Tables tables) {
-        long keys =
-                tables.values().isEmpty() ? 0 : tables.usualKeys(tables.values().get(0));
-        String values = tables.values().stream()
-                .filter(value -> tables.usualKeys(value) == keys)
-                .map(String::valueOf)
-                .collect(Collectors.joining(","));
-        return "./bench run --peers=" + String.join(",", run.peers().keySet()) + " \\\n    --keys=" + keys + " --value="
-                + values + " --rounds=" + fact(run, "rounds") + " --seconds=" + fact(run, "seconds a timed work");
-    }
-
-    static void machine(StringBuilder page, Run run) {
-        page.append("## Machine and arguments\n\n| | |\n|---|---|\n");
-        for (Map.Entry<String, String> fact : run.facts().entrySet()) {
-            page.append("| ").append(fact.getKey()).append(" | ");
-            page.append(fact.getValue()).append(" |\n");
-        }
-        page.append('\n');
-    }
-
-    static void settings(StringBuilder page, Run run) {
-        page.append("## Settings of each store\n\n");
-        page.append("| | version | a put survives | with fsync | get verifies a checksum | get without a copy |\n");
-        page.append("|---|---|---|---|---|---|\n");
-        for (Run.PeerFacts peer : run.peers().values()) {
-            page.append("| ").append(peer.title()).append(" | ").append(peer.version());
-            page.append(" | ").append(promise(peer.unforced())).append(" | ").append(promise(peer.forced()));
-            page.append(" | ").append(peer.verifiesOnGet() ? "yes" : "no");
-            page.append(" | ").append(peer.zeroCopyGet()).append(" |\n");
-        }
-        page.append('\n');
-        for (Run.PeerFacts peer : run.peers().values()) {
-            page.append("### ").append(peer.title()).append("\n\n");
-            list(page, peer.settings());
-            if (!peer.jvmFlags().isEmpty()) {
-                page.append("```\n");
-                peer.jvmFlags().forEach(flag -> page.append(flag).append('\n'));
-                page.append("```\n\n");
-            }
-        }
-    }
-
-    private static void paragraph(StringBuilder page, String text) {
-        page.append(Text.wrap(text, "")).append("\n\n");
-    }
-
-    private static void list(StringBuilder page, List<String> points) {
-        points.forEach(point -> page.append(Text.wrap("- " + point, "  ")).append('\n'));
-        page.append(points.isEmpty() ? "" : "\n");
-    }
-
-    private static String promise(String name) {
+    private static String guarantee(String name) {
         return switch (name) {
             case "FORCED" -> "power loss";
             case "PROCESS_CRASH" -> "process crash";

@@ -1,142 +1,144 @@
 package io.stave.compare.report;
 
-import io.stave.compare.result.Cells;
+import io.stave.compare.report.Chart.Panel;
+import io.stave.compare.report.Metric.Kind;
 import io.stave.compare.result.Measurement;
-import io.stave.compare.result.Measurement.Cell;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
-import io.stave.compare.work.Workload;
-import io.stave.compare.work.Workloads;
+import io.stave.compare.work.Results;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
-/** Writes the summary page of a run, and a second page with all results and charts. */
+/**
+ * Writes the summary page of a run, a page with the other results, the chart, and the README's section on performance.
+ * Each result is in exactly one table.
+ */
 public final class Report {
-    /** Name of the page. */
+    /** The summary page, relative to the documentation directory. */
     public static final String PAGE = "PERFORMANCE.md";
 
-    /** The page with all results, in the same directory as the charts. */
-    private static final String RESULTS = "RESULTS.md";
+    /** The measurements, from which everything else can be written again. */
+    public static final String DATA = "performance/results.json";
 
-    private static final String DIRECTORY = "performance";
-
+    private static final String RESULTS = "performance/RESULTS.md";
+    private static final String CHART = "performance/overview.svg";
+    private static final Pattern README_SECTION = Pattern.compile("(?ms)(?<=^## Performance\n\n).*?(?=^## )");
     private static final int MAX_REASON_LENGTH = 220;
 
+    /** Smaller differences are within the variation between runs. */
+    private static final double CLEARLY = 1.1;
+
+    private static final List<Panel> PANELS = List.of(
+            new Panel("Load", "single puts, 1 thread, no fsync", Metric.named("load", Results.RATE)),
+            new Panel("Overwrite", "single puts, 1 thread, no fsync", Metric.named("overwrite", Results.RATE)),
+            new Panel("Get", "random keys, 1 thread", Metric.named("get-1", Results.RATE)),
+            new Panel(
+                    "Durable put",
+                    "64 threads, fsync before each put returns",
+                    Metric.named("durable-64", Results.RATE)));
+
     private final Run run;
-    private final Cells cells;
-    private final Tables tables;
-    private final StringBuilder page = new StringBuilder();
+    private final List<Comparison> comparisons;
+    private final Comparison main;
 
+    /** Prepares the report of a run that has at least one measurement. */
     public Report(Run run) {
+        if (run.measurements().isEmpty()) {
+            throw new IllegalArgumentException("the run has no measurements");
+        }
         this.run = run;
-        cells = new Cells(run);
-        tables = new Tables(run, cells);
+        comparisons = Comparison.of(run);
+        main = comparisons.get(0);
     }
 
-    /** Writes the page to a directory and the charts to a subdirectory, replacing existing ones. */
+    /** Replaces the report in a documentation directory, and updates the README next to it if there is one. */
     public void write(Path docs) throws IOException {
-        Path pictures = Files.createDirectories(docs.resolve(DIRECTORY));
-        try (DirectoryStream<Path> old = Files.newDirectoryStream(pictures, "*.svg")) {
-            for (Path one : old) {
-                Files.delete(one);
+        String chart = Chart.draw(main, PANELS, PageText.chartFooter(main));
+        String summary = summary(!chart.isEmpty());
+        String details = details();
+        Path directory = Files.createDirectories(docs.resolve(DATA).getParent());
+        run.write(docs.resolve(DATA));
+        try (DirectoryStream<Path> charts = Files.newDirectoryStream(directory, "*.svg")) {
+            for (Path old : charts) {
+                Files.delete(old);
             }
         }
-        writePage(docs);
-        page.setLength(0);
-        writeResults(pictures);
-    }
-
-    private void writePage(Path docs) throws IOException {
-        PageText.introduction(page, run, tables);
-        tables.summary(page);
-        PageText.losses(page);
-        new Losses(run, cells, tables).write(page);
-        PageText.reasons(page);
-        PageText.commands(page, run, tables);
-        Files.writeString(docs.resolve(PAGE), page.toString().strip() + "\n");
-    }
-
-    private void writeResults(Path pictures) throws IOException {
-        PageText.results(page, run);
-        for (Section section : Section.ALL) {
-            section(section, pictures);
-        }
-        growth();
-        failures();
-        PageText.method(page);
-        PageText.machine(page, run);
-        PageText.settings(page, run);
-        Files.writeString(pictures.resolve(RESULTS), page.toString().strip() + "\n");
-    }
-
-    private void section(Section section, Path pictures) throws IOException {
-        int start = page.length();
-        heading(section.title(), section.text());
-        int empty = page.length();
-        tables.section(page, section);
-        if (page.length() == empty) {
-            page.setLength(start);
-        } else if (!section.picture().isEmpty()) {
-            picture(Workloads.named(section.picture()), pictures);
+        Files.writeString(docs.resolve(PAGE), summary.strip() + "\n");
+        Files.writeString(docs.resolve(RESULTS), details.strip() + "\n");
+        if (!chart.isEmpty()) {
+            Files.writeString(docs.resolve(CHART), chart);
+            updateReadme(docs.toAbsolutePath().normalize());
         }
     }
 
-    private void growth() {
-        int start = page.length();
-        heading(
-                "More keys",
-                "The same workloads with more keys. All files are in the page cache; the ratio compares with Stave at the same size.");
-        int empty = page.length();
-        tables.growth(page);
-        if (page.length() == empty) {
-            page.setLength(start);
+    private void updateReadme(Path docs) throws IOException {
+        Path readme = docs.resolveSibling("README.md");
+        if (Files.exists(readme)) {
+            String section = PageText.readme(main, docs.getFileName() + "/" + CHART, docs.getFileName() + "/" + PAGE);
+            Files.writeString(
+                    readme,
+                    README_SECTION.matcher(Files.readString(readme)).replaceFirst(Matcher.quoteReplacement(section)));
         }
     }
 
-    private void heading(String title, String text) {
-        page.append("## ")
-                .append(title)
-                .append("\n\n")
-                .append(Text.wrap(text, ""))
-                .append("\n\n");
+    private String summary(boolean hasChart) {
+        return PageText.introduction(main)
+                + (hasChart ? PageText.image(CHART) : "")
+                + PageText.legend(run)
+                + main.table(Metric.ALL.stream()
+                        .filter(metric -> metric.kind() == Kind.HEADLINE)
+                        .toList())
+                + PageText.links()
+                + PageText.losses(losses())
+                + PageText.limits()
+                + PageText.commands();
     }
 
-    private void picture(Workload work, Path pictures) throws IOException {
-        List<Cell> usual = cells.of(work.name()).stream()
-                .filter(cell -> cell.keys() == tables.usualKeys(tables.values().get(0)))
+    /** One point per store that beats Stave in a headline metric, at any size. */
+    private List<String> losses() {
+        List<String> points = new ArrayList<>();
+        for (String peer : run.peers().keySet()) {
+            for (Comparison comparison : comparisons) {
+                List<String> titles = Metric.ALL.stream()
+                        .filter(metric -> metric.kind() == Kind.HEADLINE && comparison.loses(metric, peer, CLEARLY))
+                        .map(metric -> "*" + metric.title() + "*")
+                        .toList();
+                if (!titles.isEmpty()) {
+                    points.add(
+                            main.name(peer) + ", with " + comparison.size() + ": " + String.join("; ", titles) + ".");
+                }
+            }
+        }
+        return points;
+    }
+
+    private String details() {
+        StringBuilder page = new StringBuilder(PageText.details(run));
+        for (Comparison comparison : comparisons) {
+            String table = comparison.table(Metric.ALL.stream()
+                    .filter(metric -> comparison != main || metric.kind() != Kind.HEADLINE)
+                    .toList());
+            page.append(table.isEmpty() ? "" : "## " + comparison.size() + "\n\n" + table);
+        }
+        List<String> failures = run.measurements().stream()
+                .filter(one -> one.status() != Status.OK && one.status() != Status.SKIPPED)
+                .map(this::failure)
                 .toList();
-        if (!usual.isEmpty()) {
-            BarChart chart = new Charts(cells, tables).of(work, usual);
-            if (!chart.isEmpty()) {
-                SvgDrawing.write(chart, pictures.resolve(work.name() + ".svg"));
-                page.append("![").append(chart.title()).append("](");
-                page.append(work.name()).append(".svg)\n\n");
-            }
-        }
+        page.append(failures.isEmpty() ? "" : "## Failures\n\n" + PageText.list(failures));
+        return page + PageText.method(run) + PageText.machine(run) + PageText.settings(run);
     }
 
-    /** Lists the stores that failed, with the reasons. */
-    private void failures() {
-        StringBuilder failures = new StringBuilder();
-        for (Measurement one : run.measurements()) {
-            if (one.status() != Status.OK && one.status() != Status.SKIPPED) {
-                String what = "- " + tables.name(one.peer()) + ", " + one.work() + ", " + tables.size(one.cell())
-                        + ", round " + (one.round() + 1) + ": "
-                        + one.status().name().toLowerCase(Locale.ROOT) + ", " + plainText(one.reason());
-                failures.append(Text.wrap(what, "  ")).append('\n');
-            }
-        }
-        if (!failures.isEmpty()) {
-            page.append("## Failures\n\n").append(failures).append('\n');
-        }
-    }
-
-    private static String plainText(String reason) {
-        String text = reason.replaceAll("[|`*<>\\[\\]]", " ").replaceAll("\\s+", " ");
-        return text.length() > MAX_REASON_LENGTH ? text.substring(0, MAX_REASON_LENGTH) + "…" : text;
+    private String failure(Measurement one) {
+        String reason = one.reason().replaceAll("[|`*<>\\[\\]]", " ").replaceAll("\\s+", " ");
+        return main.name(one.peer()) + ", " + one.work() + ", " + Text.count(one.valueBytes()) + "-byte values, round "
+                + (one.round() + 1) + ": " + one.status().name().toLowerCase(Locale.ROOT) + ", "
+                + (reason.length() > MAX_REASON_LENGTH ? reason.substring(0, MAX_REASON_LENGTH) + "…" : reason);
     }
 }

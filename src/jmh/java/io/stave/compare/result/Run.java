@@ -71,23 +71,21 @@ public record Run(Map<String, String> facts, Map<String, PeerFacts> peers, List<
     /** A run that has not measured anything yet. */
     public static final Run NOTHING = new Run(Map.of(), Map.of(), List.of());
 
+    /** The prefix of the facts that say what was measured again later. */
+    public static final String REPEATED = "measured again ";
+
     /** {@return how many rounds there were} */
     public int rounds() {
         return 1 + measurements.stream().mapToInt(Measurement::round).max().orElse(-1);
     }
 
-    /**
-     * {@return these facts merged with those of a continuation, whose differing values are attributed to the new
-     * rounds}
-     */
-    public Map<String, String> factsWith(Map<String, String> later) {
-        Map<String, String> all = new LinkedHashMap<>(facts);
-        for (Map.Entry<String, String> fact : later.entrySet()) {
-            String known = all.putIfAbsent(fact.getKey(), fact.getValue());
-            if (known != null && !known.equals(fact.getValue())) {
-                all.put(fact.getKey() + ", from round " + (rounds() + 1) + " on", fact.getValue());
-            }
+    /** {@return these facts and a note on a partial repetition, or the later facts if this run is empty} */
+    public Map<String, String> factsWith(Map<String, String> later, String repeated) {
+        if (facts.isEmpty()) {
+            return later;
         }
+        Map<String, String> all = new LinkedHashMap<>(facts);
+        all.put(REPEATED + later.get("started"), repeated + " at commit " + later.get("commit"));
         return all;
     }
 

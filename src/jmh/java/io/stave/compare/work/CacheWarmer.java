@@ -1,6 +1,9 @@
 package io.stave.compare.work;
 
 import io.stave.compare.peer.Store;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 
 /**
  * Reads every key once before timing starts, to warm the page cache and the peer's own cache, which is empty in a new
@@ -8,7 +11,7 @@ import io.stave.compare.peer.Store;
  */
 final class CacheWarmer {
     /** The time limit, as a multiple of a timed workload's duration. */
-    private static final double LIMIT = 6;
+    private static final double LIMIT = 10;
 
     private static final int SOME = 64;
 
@@ -16,11 +19,26 @@ final class CacheWarmer {
 
     static void over(Store store, Context context) throws Exception {
         Values values = context.values();
+        long half = context.keyCount() / 2;
+        ExecutorService thread = Executors.newSingleThreadExecutor();
+        Future<?> first = thread.submit(() -> {
+            read(store, context, values, 0, half);
+            return null;
+        });
+        thread.shutdown();
+        try {
+            read(store, context, values, half, context.keyCount());
+        } finally {
+            first.get();
+        }
+    }
+
+    private static void read(Store store, Context context, Values values, long from, long to) throws Exception {
         Keys keys = new Keys(false);
         byte[] key = new byte[Keys.BYTES];
         long start = System.nanoTime();
         long length = (long) (LIMIT * context.seconds() * 1e9);
-        for (long number = 0; number < context.keyCount(); number++) {
+        for (long number = from; number < to; number++) {
             keys.fill(key, number);
             if (!values.belongs(store.get(key), number)) {
                 throw Check.wrong(number);

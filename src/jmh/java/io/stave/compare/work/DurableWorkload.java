@@ -10,7 +10,6 @@ import org.HdrHistogram.Histogram;
 
 /** A workload of durable puts of new keys from several threads. */
 final class DurableWorkload implements Workload {
-    private static final double WARMUP = 0.5;
 
     private final int threads;
 
@@ -56,7 +55,7 @@ final class DurableWorkload implements Workload {
         Results figures = new Results();
         Store store = context.open(Mode.FORCED, false);
         try {
-            WorkerGroup.Done done = WorkerGroup.run(threads, WARMUP * context.seconds(), context.seconds(), thread -> {
+            WorkerGroup.Done done = WorkerGroup.run(threads, context.seconds(), context.seconds(), thread -> {
                 Histogram histogram = new Histogram(2);
                 histograms.add(histogram);
                 return hand(store, keys, values, number, histogram);

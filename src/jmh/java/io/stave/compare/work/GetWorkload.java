@@ -14,7 +14,7 @@ import site.ycsb.generator.ScrambledZipfianGenerator;
 final class GetWorkload implements Workload {
     /** How keys are chosen. */
     enum Choice {
-        UNIFORM("get", "Get, uniform"),
+        UNIFORM("get", "Get"),
         ZIPFIAN("get-zipf", "Get, Zipfian"),
         ABSENT("miss", "Get of absent keys");
 
@@ -29,7 +29,6 @@ final class GetWorkload implements Workload {
 
     private static final int DRAWN = 1 << 21;
     private static final int SOME = 64;
-    private static final double WARMUP = 0.5;
 
     private final Choice choice;
     private final int threads;
@@ -72,7 +71,7 @@ final class GetWorkload implements Workload {
             CacheWarmer.over(store, context);
             WorkerGroup.Done done = WorkerGroup.run(
                     threads,
-                    WARMUP * context.seconds(),
+                    context.seconds(),
                     context.seconds(),
                     thread -> hand(store, keys, values, context, thread));
             figures.rate(done.operations(), done.nanos());

@@ -25,7 +25,7 @@ final class LoadWorkload implements Workload {
 
     @Override
     public String title() {
-        return sorted ? "Load, keys in order" : "Load, keys in random order";
+        return sorted ? "Load in key order" : "Load";
     }
 
     @Override
@@ -40,7 +40,7 @@ final class LoadWorkload implements Workload {
 
     @Override
     public List<WriteMethod> ways(Peer peer) {
-        return sorted ? List.of(peer.ways().get(0)) : peer.ways();
+        return peer.ways();
     }
 
     @Override

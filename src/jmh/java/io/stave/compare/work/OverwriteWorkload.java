@@ -8,21 +8,20 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A workload that overwrites random keys until three times the data size has been written, with merges or compactions
- * enabled. The main rate includes the time for them to catch up. Also reports the rate of the puts alone, and peak and
- * final disk usage.
+ * A workload that overwrites random keys until twice the data size has been written, with merges or compactions
+ * enabled. As in a load, timing ends when all puts are acknowledged, and the time to catch up is reported separately.
  */
 final class OverwriteWorkload implements Workload {
-    private static final int TIMES = 3;
+    private static final int TIMES = 2;
 
     @Override
     public String name() {
-        return "overwrite";
+        return Workloads.OVERWRITE;
     }
 
     @Override
     public String title() {
-        return "Overwrite in random order, three times the data";
+        return "Overwrite";
     }
 
     @Override
@@ -50,8 +49,7 @@ final class OverwriteWorkload implements Workload {
             long acknowledged = System.nanoTime();
             store.settle();
             long settled = System.nanoTime();
-            figures.rate(count, settled - start)
-                    .set("putsPerSecond", count * 1e9 / (acknowledged - start))
+            figures.rate(count, acknowledged - start)
                     .set("settleSeconds", (settled - acknowledged) / 1e9)
                     .set("diskBytes", Disk.bytes(context.directory()))
                     .set("diskPeakBytes", disk.peak());

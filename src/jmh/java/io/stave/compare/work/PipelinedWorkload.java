@@ -57,7 +57,7 @@ final class PipelinedWorkload implements Workload {
         Results figures = new Results();
         Store store = context.open(Mode.FORCED, false);
         try {
-            long warm = put(store, keys, values, 0, context.seconds() / 2);
+            long warm = put(store, keys, values, 0, context.seconds());
             long start = System.nanoTime();
             long end = put(store, keys, values, warm, context.seconds());
             figures.rate(end - warm, System.nanoTime() - start);

@@ -12,7 +12,6 @@ import java.util.SplittableRandom;
  */
 final class RangeWorkload implements Workload {
     private static final int FEW = 100;
-    private static final double WARMUP = 0.5;
 
     private final boolean all;
 
@@ -57,14 +56,13 @@ final class RangeWorkload implements Workload {
             } else {
                 SplittableRandom random = new SplittableRandom(context.seed());
                 byte[] from = new byte[Keys.BYTES];
-                WorkerGroup.Done done =
-                        WorkerGroup.run(1, WARMUP * context.seconds(), context.seconds(), thread -> () -> {
-                            keys.fill(from, random.nextLong(context.keyCount()));
-                            if (walk(store, from, FEW) == 0) {
-                                throw new WrongResultException("a key is missing from its range");
-                            }
-                            return 1;
-                        });
+                WorkerGroup.Done done = WorkerGroup.run(1, context.seconds(), context.seconds(), thread -> () -> {
+                    keys.fill(from, random.nextLong(context.keyCount()));
+                    if (walk(store, from, FEW) == 0) {
+                        throw new WrongResultException("a key is missing from its range");
+                    }
+                    return 1;
+                });
                 figures.rate(done.operations(), done.nanos());
             }
             ProcessStats.memory(figures);

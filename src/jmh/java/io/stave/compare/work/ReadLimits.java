@@ -50,9 +50,9 @@ final class ReadLimits {
         ReadLimits limits = new ReadLimits(context);
         double seconds = context.seconds();
         WorkerGroup.Done copies =
-                WorkerGroup.run(threads, seconds / 2, seconds, thread -> limits.copies(context.seed() + thread));
+                WorkerGroup.run(threads, seconds, seconds, thread -> limits.copies(context.seed() + thread));
         WorkerGroup.Done looks =
-                WorkerGroup.run(threads, seconds / 2, seconds, thread -> limits.looks(context.seed() + thread));
+                WorkerGroup.run(threads, seconds, seconds, thread -> limits.looks(context.seed() + thread));
         Results figures = new Results();
         figures.rate(looks.operations(), looks.nanos());
         double twoReads = figures.all().get(Results.RATE);

@@ -12,6 +12,9 @@ import java.nio.file.Path;
 final class WarmUp {
     private static final int SOME = 64;
 
+    /** The same for all peers: the more memory a warm-up frees, the cheaper are the page faults that follow. */
+    private static final int MAX_PUTS = 100_000;
+
     private WarmUp() {}
 
     /** Opens an empty store, and puts and gets one key. */
@@ -25,9 +28,9 @@ final class WarmUp {
         });
     }
 
-    /** Puts keys with the measured write method, for the duration of a timed workload or until all are written. */
+    /** Puts keys with the measured write method, for at most the duration of a timed workload. */
     static void puts(Context context, boolean sorted) throws Exception {
-        play(context, store -> {
+        play(context.withKeys(Math.min(MAX_PUTS, context.keyCount())), store -> {
             Values values = context.values();
             Keys keys = new Keys(sorted);
             byte[] key = new byte[Keys.BYTES];
@@ -35,7 +38,7 @@ final class WarmUp {
             Store.Bulk bulk = store.bulk(context.way(), sorted);
             long start = System.nanoTime();
             long length = (long) (context.seconds() * 1e9);
-            for (long number = 0; number < context.keyCount(); number++) {
+            for (long number = 0; number < Math.min(MAX_PUTS, context.keyCount()); number++) {
                 if (number % SOME == 0 && System.nanoTime() - start > length) {
                     break;
                 }

@@ -12,7 +12,9 @@ public interface Workload {
         /** An empty directory, discarded afterwards. */
         EMPTY,
         /** The store left by {@code load} or the previous workload. It is kept and must retain all keys. */
-        LOADED
+        LOADED,
+        /** The loaded store after {@code overwrite}, with as much garbage as its merges tolerate. */
+        OVERWRITTEN
     }
 
     /** Short and unique. */

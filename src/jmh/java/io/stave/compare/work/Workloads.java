@@ -9,6 +9,9 @@ public final class Workloads {
     /** The workload that creates the loaded store for the others. */
     public static final String LOAD = "load";
 
+    /** The workload that brings the loaded store into a steady state. */
+    public static final String OVERWRITE = "overwrite";
+
     private static final List<Workload> ALL = all0();
 
     private Workloads() {}
@@ -40,7 +43,7 @@ public final class Workloads {
             works.add(new YcsbWorkload(letter));
         }
         works.add(new OverwriteWorkload());
-        works.add(new MergeWorkload());
+        works.add(new LatencyWorkload());
         works.add(new ReopenWorkload(ReopenWorkload.After.KILL));
         return List.copyOf(works);
     }
@@ -59,7 +62,7 @@ public final class Workloads {
         return ALL.stream()
                 .filter(work -> work.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new NoSuchElementException("no work " + name));
+                .orElseThrow(() -> new NoSuchElementException("unknown workload: " + name));
     }
 
     static String threads(int threads) {

@@ -62,7 +62,7 @@ final class WriteLimits {
         Histogram histogram = new Histogram(2);
         try (FileChannel channel = create(context.directory())) {
             fillWithZeros(channel);
-            force(channel, piece, context.seconds() / 2, new Histogram(2));
+            force(channel, piece, context.seconds(), new Histogram(2));
             long start = System.nanoTime();
             force(channel, piece, context.seconds(), histogram);
             return new Results()

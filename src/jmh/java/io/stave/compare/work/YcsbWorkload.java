@@ -13,11 +13,11 @@ import java.util.concurrent.atomic.AtomicLong;
 final class YcsbWorkload implements Workload {
     /** The workloads that need no scan, as YCSB's own files define them. */
     enum Letter {
-        A("half reads, half updates", 0.5, 0.5, 0, 0, "zipfian"),
-        B("95 % reads, 5 % updates", 0.95, 0.05, 0, 0, "zipfian"),
-        C("reads", 1, 0, 0, 0, "zipfian"),
-        D("95 % reads of what is new, 5 % inserts", 0.95, 0, 0.05, 0, "latest"),
-        F("half reads, half read-modify-writes", 0.5, 0, 0, 0.5, "zipfian");
+        A("50% updates", 0.5, 0.5, 0, 0, "zipfian"),
+        B("5% updates", 0.95, 0.05, 0, 0, "zipfian"),
+        C("reads only", 1, 0, 0, 0, "zipfian"),
+        D("5% inserts", 0.95, 0, 0.05, 0, "latest"),
+        F("50% read-modify-writes", 0.5, 0, 0, 0.5, "zipfian");
 
         private final String what;
         private final Properties properties = new Properties();
@@ -51,7 +51,7 @@ final class YcsbWorkload implements Workload {
 
     @Override
     public String title() {
-        return "YCSB " + letter + ": " + letter.what + ", " + Workloads.threads(THREADS);
+        return "YCSB " + letter + " (" + letter.what + "), " + Workloads.threads(THREADS);
     }
 
     @Override
@@ -72,7 +72,7 @@ final class YcsbWorkload implements Workload {
             CacheWarmer.over(store, context);
             WorkerGroup.Done done = WorkerGroup.run(
                     THREADS,
-                    context.seconds() / 2,
+                    context.seconds(),
                     context.seconds(),
                     thread -> new Replay(store, keys, values, traces[thread], context.keyCount(), revisions));
             figures.rate(done.operations(), done.nanos());

@@ -1,12 +1,14 @@
 package io.stave.compare.report;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.stave.compare.result.Measurement;
 import io.stave.compare.result.Measurement.Status;
 import io.stave.compare.result.Run;
+import io.stave.compare.result.Spread;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,47 +21,66 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that the report shows what was measured: ratios, where other stores win, and failed runs. */
 class ReportTest {
     @TempDir
-    private Path docs;
+    private Path root;
 
     @Test
     void numbersHaveThreeSignificantDigits() {
-        assertEquals("1.23 M", Text.rate(1_234_567));
-        assertEquals("1.00 M", Text.rate(999_999));
-        assertEquals("12.3 k", Text.rate(12_345));
-        assertEquals("0.50", Text.rate(0.5));
-        assertEquals("999", Text.rate(999));
-        assertEquals("250 ms", Text.seconds(0.25));
-        assertEquals("1 KiB", Text.valueLength(1024));
-        assertEquals("2 M", Text.count(2_000_000));
+        assertEquals("1.23 M/s", Unit.RATE.text(1_234_567));
+        assertEquals("1.00 M/s", Unit.RATE.text(999_999));
+        assertEquals("999/s", Unit.RATE.text(999));
+        assertEquals("250 ms", Unit.SECONDS.text(0.25));
+        assertEquals("1.50 GiB", Unit.BYTES.text(3L << 29));
+        assertEquals("1.10 M/s (0.90–1.20)", Unit.RATE.text(new Spread(1.1e6, 9e5, 1.2e6, 3)));
     }
 
     @Test
-    void ratiosAndLossesAndFailuresAreShown() throws IOException {
+    void spreadsAndRatiosAndLossesAndFailuresAreShown() throws IOException {
         String page = page(
                 List.of(
-                        measured("load", "stave", 700),
+                        measured(0, "load", "stave", "PUT", 700),
+                        measured(1, "load", "stave", "PUT", 900),
+                        measured(2, "load", "stave", "PUT", 600),
                         measured("load", "rocksdb-tuned", 100),
                         measured("get-1", "stave", 100),
                         measured("get-1", "lmdb", 200),
                         new Measurement(
                                 0, "get-1", "rocksdb-tuned", "PUT", 1_000, 1024, Status.FAILED, "broke", 1, Map.of())),
                 "PROCESS_CRASH");
-        assertTrue(page.contains("| 700 | 100 (7.00 ×) |"), page);
-        assertTrue(page.contains("**200 (0.50 ×)**"), page);
-        assertTrue(page.contains("| 1 KiB | 100 | lmdb 200 (2.00 ×) |"), page);
-        assertTrue(page.contains("rocksdb-tuned, get-1, 1 KiB, round 1: failed, broke"), page);
-        assertTrue(Files.readString(docs.resolve("performance/get-1.svg")).contains("<svg"));
+        assertTrue(page.contains("| Load, single puts | 700/s (600–900) | 100/s, 7.0× |  |"), page);
+        assertTrue(page.contains("| Get, 1 thread | 100/s | failed | **200/s, 0.50×** |"), page);
+        assertTrue(page.contains("- lmdb, with 1,000 keys and 1,024-byte values: *Get, 1 thread*."), page);
+        assertTrue(page.contains("rocksdb-tuned, get-1, 1,024-byte values, round 1: failed, broke"), page);
+        assertEquals(page.indexOf("700/s"), page.lastIndexOf("700/s"), page);
     }
 
     @Test
-    void comparisonUsesTheMostCommonKeyCount() throws IOException {
-        Measurement alone =
-                new Measurement(1, "load", "stave", "PUT", 9_000, 1024, Status.OK, "", 1, Map.of("opsPerSecond", 1.0));
+    void batchesAreComparedOnlyWithBatches() throws IOException {
         String page = page(
-                List.of(measured("load", "stave", 800), measured("load", "rocksdb-tuned", 100), alone),
+                List.of(
+                        measured("load", "stave", 200),
+                        measured(0, "load", "stave", "BATCH", 800),
+                        measured("load", "rocksdb-tuned", 100),
+                        measured(0, "load", "lmdb", "BATCH", 50)),
                 "PROCESS_CRASH");
-        assertTrue(page.contains("| 800 | 100 (8.00 ×) |"), page);
-        assertTrue(page.contains("| **Stave**, 9,000 keys | 1.00 |"), page);
+        assertTrue(page.contains("| Load, single puts | 200/s | 100/s, 2.0× |  |"), page);
+        assertTrue(page.contains("| Load, batches of 1,000 | 800/s |  | 50.0/s, 16× |"), page);
+        assertFalse(
+                Files.readString(root.resolve("docs/performance/overview.svg")).contains("800/s"));
+    }
+
+    @Test
+    void lowerLatencyIsBetter() throws IOException {
+        String page = page(List.of(latency("stave", 500), latency("lmdb", 2_000)), "PROCESS_CRASH");
+        assertTrue(page.contains("put p99 | 500 µs | 2.00 ms, 4.0× |"), page);
+    }
+
+    @Test
+    void onlyThePerformanceSectionOfTheReadmeIsReplaced() throws IOException {
+        Path readme = Files.writeString(root.resolve("README.md"), "# A\n\n## Performance\n\nstale\n\n## B\n\nkept\n");
+        page(List.of(measured("load", "stave", 300), measured("load", "rocksdb-tuned", 100)), "PROCESS_CRASH");
+        String text = Files.readString(readme);
+        assertTrue(text.startsWith("# A\n\n## Performance\n\n![") && text.endsWith("\n\n## B\n\nkept\n"), text);
+        assertTrue(text.contains("3.0× for loads") && !text.contains("stale"), text);
     }
 
     @Test
@@ -81,6 +102,7 @@ class ReportTest {
         peers.put("stave", facts("Stave", "PROCESS_CRASH"));
         peers.put("rocksdb-tuned", facts("rocksdb-tuned", "PROCESS_CRASH"));
         peers.put("lmdb", facts("lmdb", promiseOfLmdb));
+        Path docs = root.resolve("docs");
         new Report(new Run(Map.of(), peers, measurements)).write(docs);
         return Files.readString(docs.resolve(Report.PAGE)) + Files.readString(docs.resolve("performance/RESULTS.md"));
     }
@@ -90,6 +112,15 @@ class ReportTest {
     }
 
     private static Measurement measured(String work, String peer, double rate) {
-        return new Measurement(0, work, peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("opsPerSecond", rate));
+        return measured(0, work, peer, "PUT", rate);
+    }
+
+    private static Measurement measured(int round, String work, String peer, String way, double rate) {
+        return new Measurement(round, work, peer, way, 1_000, 1024, Status.OK, "", 1, Map.of("opsPerSecond", rate));
+    }
+
+    private static Measurement latency(String peer, double micros) {
+        return new Measurement(
+                0, "latency", peer, "PUT", 1_000, 1024, Status.OK, "", 1, Map.of("putP99Micros", micros));
     }
 }

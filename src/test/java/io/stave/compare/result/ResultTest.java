@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Tests benchmark results: medians, ratios, fairness rules and serialization. */
+/** Tests benchmark results: medians, fairness rules and serialization. */
 class ResultTest {
     private static final Cell CELL = new Cell("get-1", 1_000, 100);
     private static final Row OURS = new Row("stave", "PUT");
@@ -37,22 +37,13 @@ class ResultTest {
     }
 
     @Test
-    void ratiosAreComputedWithinARound() {
-        // Across rounds the ratios would be 1 to 4 (10 / 10, 40 / 10); within them both are 2 and 2.
-        Cells cells = new Cells(run(
-                measured(0, "stave", 20), measured(0, "lmdb", 10), measured(1, "stave", 80), measured(1, "lmdb", 40)));
-        assertEquals(Optional.of(new Spread(2, 2, 2, 2)), cells.ratio(CELL, OURS, THEIRS, "opsPerSecond"));
-        assertEquals(Optional.of(new Spread(0.5, 0.5, 0.5, 2)), cells.ratio(CELL, THEIRS, OURS, "opsPerSecond"));
-    }
-
-    @Test
     void failedRoundIsExcludedAndReported() {
         Cells cells = new Cells(run(
                 measured(0, "stave", 20),
                 measured(0, "lmdb", 10),
                 measured(1, "stave", 90),
                 new Measurement(1, "get-1", "lmdb", "PUT", 1_000, 100, Status.TIMEOUT, "too long", 60, Map.of())));
-        assertEquals(Optional.of(new Spread(2, 2, 2, 1)), cells.ratio(CELL, OURS, THEIRS, "opsPerSecond"));
+        assertEquals(Optional.of(new Spread(10, 10, 10, 1)), cells.spread(CELL, THEIRS, "opsPerSecond"));
         assertTrue(cells.any(CELL, THEIRS, Status.TIMEOUT));
         assertFalse(cells.any(CELL, OURS, Status.TIMEOUT));
     }
@@ -89,15 +80,12 @@ class ResultTest {
     }
 
     @Test
-    void appendedResultsGetNewRoundNumbers() {
-        assertEquals(0, Run.NOTHING.rounds());
-        Run before = new Run(Map.of("kernel", "Linux", "rounds", "2"), Map.of(), List.of(measured(1, "stave", 1)));
-        assertEquals(2, before.rounds());
+    void partialRepetitionKeepsTheFirstCommitAndNamesItsOwn() {
+        Map<String, String> later = Map.of("commit", "bbb", "started", "today");
+        assertEquals(later, Run.NOTHING.factsWith(later, "load"));
+        Run before = new Run(Map.of("commit", "aaa"), Map.of(), List.of(measured(1, "stave", 1)));
         assertEquals(
-                Map.of("kernel", "Linux", "rounds", "2", "rounds, from round 3 on", "1", "java", "17"),
-                before.factsWith(Map.of("kernel", "Linux", "rounds", "1", "java", "17")));
-        Cells cells = new Cells(run(measured(1, "stave", 20), measured(2, "lmdb", 10)));
-        assertEquals(Optional.empty(), cells.ratio(CELL, OURS, THEIRS, "opsPerSecond"));
+                Map.of("commit", "aaa", "measured again today", "load at commit bbb"), before.factsWith(later, "load"));
     }
 
     @Test

@@ -1,0 +1,123 @@
+package io.stave.compare.report;
+
+import io.stave.compare.peer.DurabilityGuarantee;
+import io.stave.compare.peer.LimitPeer;
+import io.stave.compare.peer.Mode;
+import io.stave.compare.peer.Peers;
+import io.stave.compare.result.Cells;
+import io.stave.compare.result.Cells.Row;
+import io.stave.compare.result.Fairness;
+import io.stave.compare.result.Measurement.Cell;
+import io.stave.compare.result.Measurement.Status;
+import io.stave.compare.result.Run;
+import io.stave.compare.result.Spread;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The results of all stores for one key count and value length. */
+record Comparison(Run run, Cells cells, long keys, int valueBytes) {
+    /** Returns one comparison per size. The first has the most measurements. */
+    static List<Comparison> of(Run run) {
+        Cells cells = new Cells(run);
+        record Size(long keys, int valueBytes) {}
+        Map<Size, Long> counts = run.measurements().stream()
+                .map(one -> new Size(one.keys(), one.valueBytes()))
+                .collect(Collectors.groupingBy(Function.identity(), LinkedHashMap::new, Collectors.counting()));
+        return counts.keySet().stream()
+                .sorted(Comparator.comparing(counts::get, Comparator.reverseOrder()))
+                .map(size -> new Comparison(run, cells, size.keys, size.valueBytes))
+                .toList();
+    }
+
+    String size() {
+        return Text.count(keys) + " keys and " + Text.count(valueBytes) + "-byte values";
+    }
+
+    String name(String peer) {
+        return run.peers().get(peer).title();
+    }
+
+    /** The results by peer. Throws if stores that fsync would be compared with stores that do not. */
+    Map<String, Spread> results(Metric metric) {
+        Map<String, Spread> results = new LinkedHashMap<>();
+        for (String peer : run.peers().keySet()) {
+            cells.spread(cell(metric), row(metric, peer), metric.figure()).ifPresent(one -> results.put(peer, one));
+        }
+        Fairness.check(results.keySet().stream()
+                .map(run.peers()::get)
+                .map(peer -> metric.work().mode() == Mode.FORCED ? peer.forced() : peer.unforced())
+                .map(DurabilityGuarantee::valueOf)
+                .toList());
+        return results;
+    }
+
+    /** How many times better Stave's median is than another store's. */
+    Optional<Double> advantage(Metric metric, String peer) {
+        Map<String, Spread> results = results(metric);
+        Spread ours = results.get(Peers.STAVE);
+        Spread theirs = results.get(peer);
+        if (ours == null || theirs == null || peer.equals(Peers.STAVE) || metric.kind() == Metric.Kind.CONTEXT) {
+            return Optional.empty();
+        }
+        return Optional.of(metric.unit().advantage(ours.median(), theirs.median()))
+                .filter(ratio -> ratio > 0 && Double.isFinite(ratio));
+    }
+
+    /** Whether another store's median is better than Stave's by more than a factor. */
+    boolean loses(Metric metric, String peer, double factor) {
+        return !peer.equals(LimitPeer.NAME)
+                && !peer.startsWith(Peers.STAVE)
+                && advantage(metric, peer).filter(ratio -> ratio * factor < 1).isPresent();
+    }
+
+    /** A table with one column per store, without empty rows and columns; empty if there are no results. */
+    String table(List<Metric> metrics) {
+        List<Metric> rows =
+                metrics.stream().filter(metric -> !results(metric).isEmpty()).toList();
+        List<String> peers = run.peers().keySet().stream()
+                .filter(peer -> rows.stream().anyMatch(row -> !text(row, peer).isEmpty()))
+                .toList();
+        if (rows.isEmpty()) {
+            return "";
+        }
+        StringBuilder table = new StringBuilder("| |");
+        peers.forEach(peer -> table.append(' ').append(heading(peer)).append(" |"));
+        table.append("\n|---|").append("--:|".repeat(peers.size())).append('\n');
+        for (Metric row : rows) {
+            table.append("| ").append(row.title()).append(" |");
+            peers.forEach(peer -> table.append(' ').append(text(row, peer)).append(" |"));
+            table.append('\n');
+        }
+        return table.append('\n').toString();
+    }
+
+    private String heading(String peer) {
+        boolean unsafe = run.peers().get(peer).unforced().equals(DurabilityGuarantee.NOTHING.name());
+        return name(peer) + (unsafe ? " (a crash may lose puts)" : "");
+    }
+
+    private String text(Metric metric, String peer) {
+        Spread spread = results(metric).get(peer);
+        if (spread == null) {
+            boolean failed = cells.any(cell(metric), row(metric, peer), Status.FAILED)
+                    || cells.any(cell(metric), row(metric, peer), Status.TIMEOUT);
+            return failed ? "failed" : "";
+        }
+        String text = metric.unit().text(spread)
+                + advantage(metric, peer).map(ratio -> ", " + Text.times(ratio)).orElse("");
+        return loses(metric, peer, 1) ? "**" + text + "**" : text;
+    }
+
+    private Cell cell(Metric metric) {
+        return new Cell(metric.work().name(), keys, valueBytes);
+    }
+
+    private static Row row(Metric metric, String peer) {
+        return new Row(peer, metric.way().name());
+    }
+}

@@ -1,0 +1,117 @@
+package io.stave.compare.report;
+
+import io.stave.compare.peer.WriteMethod;
+import io.stave.compare.work.Results;
+import io.stave.compare.work.Workload;
+import io.stave.compare.work.Workloads;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * A table row: one result of one workload with one write method. Stores are compared only within a row, so single puts
+ * are never compared with batches.
+ *
+ * @param work the workload
+ * @param way the write method
+ * @param figure the result's name in a measurement
+ * @param label what distinguishes the row from the workload's other rows; empty for the rate
+ * @param unit the unit
+ * @param kind where and how it is shown
+ */
+record Metric(Workload work, WriteMethod way, String figure, String label, Unit unit, Kind kind) {
+    enum Kind {
+        /** On the summary page. */
+        HEADLINE,
+        /** On the page with the other results. */
+        DETAIL,
+        /** A detail that explains other results, and has no ratio. */
+        CONTEXT
+    }
+
+    private static final Set<String> HEADLINE_RATES =
+            Set.of("load", "overwrite", "get-1", "get-2", "ycsb-a", "ycsb-b", "durable-1", "durable-16", "durable-64");
+
+    /** The order of the tables, by prefix of the workload's name. */
+    private static final List<String> GROUPS =
+            List.of("load", "overwrite", "get", "miss", "range", "ycsb", "durable", "latency", "reopen");
+
+    static final List<Metric> ALL = all();
+
+    private static List<Metric> all() {
+        List<Metric> all = new ArrayList<>();
+        for (String group : GROUPS) {
+            for (Workload work : Workloads.all()) {
+                if (work.name().startsWith(group)) {
+                    for (WriteMethod way : WriteMethod.values()) {
+                        all.addAll(of(group, new Metric(work, way, Results.RATE, "", Unit.RATE, Kind.DETAIL)));
+                    }
+                }
+            }
+        }
+        return List.copyOf(all);
+    }
+
+    private static List<Metric> of(String group, Metric base) {
+        boolean headline = HEADLINE_RATES.contains(base.work.name()) && base.way != WriteMethod.ASYNC;
+        Metric rate = base.with(Results.RATE, "", Unit.RATE, headline ? Kind.HEADLINE : Kind.DETAIL);
+        Metric catchUp = base.with("settleSeconds", "merges afterwards", Unit.PLAIN_SECONDS, Kind.CONTEXT);
+        Metric written = base.with("writeAmplification", "write amplification", Unit.NUMBER, Kind.DETAIL);
+        Metric memory = base.with("anonymousBytes", "memory", Unit.BYTES, Kind.DETAIL);
+        return switch (group) {
+            case "load" ->
+                base.way == WriteMethod.PUT
+                        ? List.of(rate, catchUp, base.with("diskBytes", "disk use", Unit.BYTES, Kind.DETAIL), written)
+                        : List.of(rate, catchUp);
+            case "overwrite" ->
+                List.of(rate, base.with("diskPeakBytes", "peak disk use", Unit.BYTES, rate.kind), catchUp, written);
+            case "get" -> base.work.name().equals("get-1") ? List.of(rate, memory) : List.of(rate);
+            case "durable" ->
+                List.of(
+                        rate,
+                        base.with("putP50Micros", "median", Unit.MICROS, Kind.DETAIL),
+                        base.with("putP99Micros", "p99", Unit.MICROS, Kind.DETAIL));
+            case "latency" -> latencies(base);
+            case "reopen" ->
+                List.of(
+                        base.with("openSeconds", "", Unit.SECONDS, Kind.DETAIL),
+                        base.with("lostWrites", "acknowledged puts lost", Unit.NUMBER, Kind.CONTEXT));
+            default -> List.of(rate);
+        };
+    }
+
+    private static List<Metric> latencies(Metric base) {
+        List<Metric> all = new ArrayList<>();
+        for (String operation : List.of("put", "get")) {
+            all.add(base.with(operation + "P50Micros", operation + " median", Unit.MICROS, Kind.DETAIL));
+            all.add(base.with(operation + "P99Micros", operation + " p99", Unit.MICROS, Kind.HEADLINE));
+            all.add(base.with(operation + "P999Micros", operation + " p99.9", Unit.MICROS, Kind.DETAIL));
+            all.add(base.with(operation + "MaxMicros", operation + " maximum", Unit.MICROS, Kind.DETAIL));
+        }
+        all.add(base.with("mergingShare", "time with a merge running", Unit.SHARE, Kind.CONTEXT));
+        return all;
+    }
+
+    /** The metric of a workload with single puts. */
+    static Metric named(String work, String figure) {
+        return ALL.stream()
+                .filter(one -> one.work.name().equals(work) && one.way == WriteMethod.PUT && one.figure.equals(figure))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private Metric with(String figure, String label, Unit unit, Kind kind) {
+        return new Metric(work, way, figure, label, unit, kind);
+    }
+
+    String title() {
+        boolean bulk = work.name().startsWith(Workloads.LOAD) || work.name().equals(Workloads.OVERWRITE);
+        String method =
+                switch (way) {
+                    case PUT -> ", single puts";
+                    case BATCH -> ", batches of " + Text.count(WriteMethod.BATCH_RECORDS);
+                    case ASYNC -> ", asynchronous puts";
+                };
+        return work.title() + (bulk ? method : "") + (label.isEmpty() ? "" : ": " + label);
+    }
+}
