@@ -53,7 +53,7 @@ class BatchTest {
     }
 
     @Test
-    void forEachVisitsOperationsInOrder() {
+    void batchForEachVisitsOperationsInOrder() {
         WriteOptions refuse = WriteOptions.defaults().overflow(Overflow.REFUSE);
         assertSame(batch, batch.put(KEY, VALUE).delete("gone".getBytes(UTF_8)));
         batch.require(KEY, 7).put("a".getBytes(UTF_8), new byte[0], refuse).require(VALUE, Stave.NO_VERSION);
@@ -75,7 +75,7 @@ class BatchTest {
     }
 
     @Test
-    void bytesIsTheTotalRecordLength() {
+    void batchSizeIsTheTotalRecordLength() {
         assertEquals(0, batch.bytes());
         batch.put(KEY, VALUE);
         assertEquals(RecordFormat.length(3, 5, false), batch.bytes());
@@ -87,14 +87,14 @@ class BatchTest {
     }
 
     @Test
-    void bytesIncludesTheExpiryField() {
+    void batchSizeIncludesTheExpiryField() {
         WriteOptions hour = WriteOptions.defaults().timeToLive(Duration.ofHours(1));
         batch.put(KEY, VALUE, hour).put(KEY, VALUE, WriteOptions.defaults().expiry(Instant.EPOCH));
         assertEquals(2L * RecordFormat.length(3, 5, true), batch.bytes());
     }
 
     @Test
-    void keysAndValuesAreCopied() {
+    void batchCopiesKeysAndValues() {
         byte[] key = KEY.clone();
         byte[] value = VALUE.clone();
         batch.put(key, value).delete(key).require(key, 1);
@@ -140,7 +140,7 @@ class BatchTest {
     }
 
     @Test
-    void holdsValuesOfAnyLength() {
+    void batchHoldsValuesOfAnyLength() {
         int[] lengths = {0, 1, 900, 1023, 1024, 5000, 600_000, 1 << 20, 3, 600_000, 7, Stave.MAX_VALUE_LENGTH, 9};
         for (int length : lengths) {
             byte[] value = new byte[length];
@@ -174,7 +174,7 @@ class BatchTest {
     }
 
     @Test
-    void canBeReusedAfterClear() {
+    void batchCanBeReusedAfterClear() {
         for (int i = 0; i < 3; i++) {
             batch.put(KEY, new byte[100 + i * 2_000_000])
                     .delete(KEY)
@@ -193,7 +193,7 @@ class BatchTest {
 
     /** The buffers retained from one use differ in size from those that the next use needs. */
     @Test
-    void canBeReusedWithVaryingCountsAndSizes() {
+    void batchCanBeReusedWithVaryingCountsAndSizes() {
         Random random = new Random(3);
         for (int round = 0; round < 60; round++) {
             int most = 1 << 4 + random.nextInt(17);
@@ -252,7 +252,7 @@ class BatchTest {
     }
 
     @Test
-    void resultHasTheVersionOfEachWrite() {
+    void batchResultHasTheVersionOfEachWrite() {
         BatchResult result = new BatchResult(true, BatchResult.NONE, 17, 3);
         assertEquals(17, result.version(0));
         assertEquals(19, result.version(2));

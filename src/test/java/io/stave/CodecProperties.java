@@ -30,7 +30,7 @@ class CodecProperties {
     }
 
     @Example
-    void specialDoublesPreserveOrder() {
+    void nanInfinityAndSignedZeroPreserveOrder() {
         double[] ordered = {
             Double.NEGATIVE_INFINITY,
             -Double.MAX_VALUE,

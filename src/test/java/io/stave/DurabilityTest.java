@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class DurabilityTest {
     @Test
-    void modePredicatesAreMutuallyExclusive() {
+    void durabilityModePredicatesAreMutuallyExclusive() {
         Durability interval = Durability.interval(Duration.ofMillis(50));
 
         assertTrue(Durability.SYNC.isSync() && !Durability.SYNC.isInterval() && !Durability.SYNC.isOs());
@@ -23,7 +23,7 @@ class DurabilityTest {
     }
 
     @Test
-    void intervalModesAreEqualByDuration() {
+    void intervalDurabilitiesAreEqualIfTheirDurationsAre() {
         Durability half = Durability.interval(Duration.ofMillis(500));
 
         assertEquals(half, Durability.interval(Duration.ofNanos(500_000_000)));
@@ -36,7 +36,7 @@ class DurabilityTest {
     }
 
     @Test
-    void intervalMustBeBetweenOneMillisecondAndOneHour() {
+    void syncIntervalMustBeBetweenOneMillisecondAndOneHour() {
         for (Duration window : List.of(Duration.ofMillis(1), Duration.ofHours(1))) {
             assertEquals(window, Durability.interval(window).interval());
         }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class EntryTest {
     @Test
-    void equalityComparesContents() {
+    void entriesWithEqualContentsAreEqual() {
         Entry entry = entry("key", "value", 7);
 
         assertEquals(entry, entry("key", "value", 7));
@@ -30,7 +30,7 @@ class EntryTest {
     }
 
     @Test
-    void arraysAreNotCopied() {
+    void entryDoesNotCopyItsArrays() {
         byte[] key = {1};
         byte[] value = {};
 

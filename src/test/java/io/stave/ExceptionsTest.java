@@ -46,7 +46,7 @@ class ExceptionsTest {
     }
 
     @Test
-    void lockedMessageNamesTheHolder() {
+    void storeLockedMessageNamesTheLockHolder() {
         StoreLockedException e = new StoreLockedException(Path.of("data"), Long.MAX_VALUE, "alpha", SINCE);
 
         assertTrue(
@@ -61,7 +61,7 @@ class ExceptionsTest {
     }
 
     @Test
-    void lockHolderMayBeUnknown() {
+    void storeLockedExceptionAllowsAnUnknownHolder() {
         StoreLockedException e = new StoreLockedException(Path.of("data"), null, null, null);
 
         assertEquals(OptionalLong.empty(), e.pid());

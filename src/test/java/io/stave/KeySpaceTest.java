@@ -51,7 +51,7 @@ class KeySpaceTest {
 
     /** One name is a prefix of another, and some keys look like the remainder of a name. */
     @Test
-    void spacesAreIsolated() {
+    void keySpacesAreIsolatedFromEachOther() {
         List<KeySpace> spaces = List.of(store.space("a"), store.space("ab"), store.space("b"), store.space("a\u0001"));
         for (KeySpace space : spaces) {
             for (String key : List.of("", "b", "b\0c", "\0", "\u00ff")) {
@@ -74,7 +74,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void rangesReturnKeysWithoutTheSpacePrefix() {
+    void rangesReturnKeysWithoutTheKeySpacePrefix() {
         KeySpace space = store.space("space");
         for (String key : List.of("a", "b1", "b2", "c")) {
             space.put(bytes(key), bytes("value"), FAST);
@@ -91,7 +91,7 @@ class KeySpaceTest {
     }
 
     @Test
-    void batchMaySpanSpaces() {
+    void batchMaySpanKeySpaces() {
         KeySpace orders = store.space("orders");
         KeySpace carts = store.space("carts");
         carts.put(bytes("1"), bytes("cart"));
@@ -105,7 +105,7 @@ class KeySpaceTest {
 
     /** Needs more than one batch of deletes. */
     @Test
-    void clearRemovesManyKeys() {
+    void clearRemovesMoreKeysThanFitInOneBatch() {
         KeySpace space = store.space("many");
         Batch puts = new Batch();
         for (int i = 0; i < 5000; i++) {
@@ -121,13 +121,13 @@ class KeySpaceTest {
     }
 
     @Test
-    void emptyNameAndNameWithNulAreRejected() {
+    void keySpaceNameMustNotBeEmptyOrContainNul() {
         assertThrows(IllegalArgumentException.class, () -> store.space(""));
         assertThrows(IllegalArgumentException.class, () -> store.space("a\0b"));
     }
 
     @Test
-    void typedSpacesHaveIndependentCodecs() {
+    void typedKeySpacesHaveIndependentCodecs() {
         ConcurrentMap<String, Long> stock =
                 store.space("stock").typed(Codec.STRING, Codec.LONG).asMap();
         TypedStave<Integer, String> names = store.space("names").typed(Codec.INTEGER, Codec.STRING);
@@ -175,7 +175,7 @@ class KeySpaceTest {
     private record Box(byte[] bytes) {}
 
     @Test
-    void valuesWithoutEqualsAreReplacedOnce() {
+    void replaceAllAppliesOnceToValuesThatLackEquals() {
         ConcurrentMap<String, Box> map =
                 store.typed(Codec.STRING, Codec.of(Box::bytes, Box::new)).asMap();
         map.put("a", new Box(bytes("1")));
@@ -189,7 +189,7 @@ class KeySpaceTest {
 
     /** A JSON codec treats null as an ordinary value. */
     @Test
-    void codecThatHandlesNullDoesNotRemoveOrHideKeys() {
+    void codecThatReturnsNullThrowsInsteadOfDeletingOrHidingKeys() {
         Codec<String> json = Codec.of(
                 value -> value == null ? bytes("null") : value.isEmpty() ? null : bytes(value),
                 stored -> Arrays.equals(stored, bytes("null")) ? null : new String(stored, UTF_8));

@@ -51,7 +51,7 @@ class KeydirRequirementsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {JAVAC, LANG, REFLECT})
-    void onlyTheMissingFlagIsReported(String missing) throws Exception {
+    void errorNamesOnlyTheMissingJvmFlag(String missing) throws Exception {
         List<String> others =
                 FLAGS.stream().filter(flag -> !flag.equals(missing)).toList();
         List<String> said = run(others, WHOLE_CLASS_PATH);
@@ -67,7 +67,7 @@ class KeydirRequirementsTest {
     }
 
     @Test
-    void allFlagsCanBePastedFromTheMessage() throws Exception {
+    void errorListsAllRequiredJvmFlagsReadyToPaste() throws Exception {
         List<String> said = run(List.of(), WHOLE_CLASS_PATH);
         String line = said.stream()
                 .filter(text -> text.startsWith("  java "))
@@ -93,7 +93,7 @@ class KeydirRequirementsTest {
     }
 
     @Test
-    void missingLibraryIsReported() throws Exception {
+    void missingChronicleMapLibraryIsReported() throws Exception {
         List<String> said = run(FLAGS, ownClassPath());
         assertEquals(
                 "- Chronicle Map is not on the class path: add net.openhft:chronicle-map:2026.1, without its dependency"
@@ -128,7 +128,7 @@ class KeydirRequirementsTest {
      * reporter is absent.
      */
     @Test
-    void noAnalyticsAreSentAndNoFilesLeftBehind() throws Exception {
+    void chronicleKeydirSendsNoAnalyticsAndLeavesNoFiles() throws Exception {
         assertThrows(
                 ClassNotFoundException.class,
                 () -> Class.forName(
@@ -203,7 +203,7 @@ class KeydirRequirementsTest {
         builder.environment().remove("JAVA_TOOL_OPTIONS");
         Process child = builder.start();
         try {
-            assertTrue(child.waitFor(600, TimeUnit.SECONDS), "it hangs");
+            assertTrue(child.waitFor(600, TimeUnit.SECONDS), "the child process hangs");
         } finally {
             child.destroyForcibly().waitFor();
         }

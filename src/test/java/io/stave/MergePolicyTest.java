@@ -85,7 +85,7 @@ class MergePolicyTest {
             assertNotEquals(MergePolicy.automatic(), setter.apply(MergePolicy.automatic()));
         }
         assertNotEquals(MergePolicy.automatic(), MergePolicy.manual());
-        assertEquals(0.23, MergePolicy.automatic().deadRatio(), "and the original is left alone");
+        assertEquals(0.23, MergePolicy.automatic().deadRatio(), "the original is unchanged");
     }
 
     @Test

@@ -47,7 +47,7 @@ class RangeDeleteTest {
     }
 
     @Test
-    void deletesOnlyKeysWithinTheBounds() {
+    void rangeDeleteRemovesOnlyKeysWithinTheBounds() {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             put(store, "a", "b", "b/1", "b/2", "c", "d");
 
@@ -96,7 +96,7 @@ class RangeDeleteTest {
 
     /** Checking whether a value has expired reads its record. */
     @Test
-    void corruptValuesAreDeletedToo() throws IOException {
+    void rangeDeleteAlsoRemovesCorruptValues() throws IOException {
         try (Stave store = Engine.open(disk, OPTIONS, true)) {
             put(store, "a");
             store.put(bytes("b"), bytes("damaged"), WriteOptions.defaults().timeToLive(Duration.ofDays(1)));

@@ -54,7 +54,7 @@ class ReleasedApiTest {
     }
 
     @Test
-    void userImplementedTypesGainNoAbstractMethods() throws IOException {
+    void interfacesThatUsersImplementGainNoAbstractMethods() throws IOException {
         Map<String, PublicType> released = released();
         Set<String> added = new TreeSet<>();
         current(IMPLEMENTED_BY_USERS).forEach((name, now) -> {

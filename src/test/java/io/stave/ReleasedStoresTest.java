@@ -34,7 +34,7 @@ class ReleasedStoresTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"v1-clean", "v1-killed"})
-    void releasedStoreIsFullyReadableAndWritable(String name) throws IOException {
+    void storeWrittenByAnEarlierReleaseIsReadableAndWritable(String name) throws IOException {
         unpack(name);
         Map<String, byte[]> expected = released();
 

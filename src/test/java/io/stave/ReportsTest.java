@@ -57,7 +57,7 @@ class ReportsTest {
     }
 
     @Test
-    void reportsCopyTheirLists() {
+    void reportsMakeDefensiveCopiesOfTheirLists() {
         List<SegmentStats> segments = new ArrayList<>(List.of(SEGMENT));
         MergePlan plan = new MergePlan(segments, 600, 300, List.of());
         Stats stats = stats(segments);

@@ -45,12 +45,12 @@ class RunnableJarsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"cli", "server"})
-    void includeLicencesAndNoticesOfBundledLibraries(String kind) throws IOException {
+    void jarsIncludeLicencesAndNoticesOfBundledLibraries(String kind) throws IOException {
         List<String> silent = new ArrayList<>();
         int libraries = 0;
         try (JarFile jar = new JarFile(newest(kind).toFile())) {
             Set<String> carried = names(jar);
-            assertTrue(carried.contains("META-INF/LICENSE"), "it has no licence of its own");
+            assertTrue(carried.contains("META-INF/LICENSE"), "the jar lacks its own licence");
             for (String path : System.getProperty("java.class.path").split(File.pathSeparator)) {
                 Matcher library = LIBRARY.matcher(path);
                 if (!library.matches()) {
@@ -71,7 +71,7 @@ class RunnableJarsIT {
                 }
             }
         }
-        assertEquals(List.of(), silent, "they bring no licence: put theirs into src/main/package/licences");
+        assertEquals(List.of(), silent, "these libraries have no licence file: add theirs to src/main/package/licences");
         assertTrue(libraries >= 3, "only " + libraries + " libraries were found");
     }
 
@@ -81,7 +81,7 @@ class RunnableJarsIT {
             Path built = files.filter(file -> file.getFileName().toString().matches("stave-.*-" + kind + "\\.jar"))
                     .max(Comparator.comparing(file -> file.toFile().lastModified()))
                     .orElse(null);
-            assumeTrue(built != null, "SKIPPED: 'mvn package' makes the jars that this looks into");
+            assumeTrue(built != null, "SKIPPED: run 'mvn package' to build the jars");
             return built;
         }
     }

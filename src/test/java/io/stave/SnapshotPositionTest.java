@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class SnapshotPositionTest {
 
     @Test
-    void stringFormIsStableAndRoundTrips() {
+    void cursorPositionStringIsStableAndRoundTrips() {
         assertEquals("0-0-0", Position.START.toString());
         assertEquals("17-3-4096", new Position(17, 3, 4096).toString());
         for (long number : new long[] {0, 1, 4096, Integer.MAX_VALUE, 1L << 40, Long.MAX_VALUE}) {
@@ -22,7 +22,7 @@ class SnapshotPositionTest {
     }
 
     @Test
-    void malformedPositionIsRejectedAndQuoted() {
+    void malformedCursorPositionIsRejectedAndQuotedInTheError() {
         for (String text :
                 List.of("", "1", "1-2", "1-2-3-4", "-1-2-3", "1-2-x", " 1-2-3", "1-2-3\n", "١-2-3", "1--3")) {
             String message = assertThrows(IllegalArgumentException.class, () -> Position.parse(text))

@@ -20,7 +20,7 @@ public final class TestDepth {
             case "sample" -> sample;
             case "quick" -> quick;
             case "whole" -> whole;
-            default -> throw new IllegalArgumentException("-Dproof=" + EXTENT + ": it is quick or whole");
+            default -> throw new IllegalArgumentException("-Dproof=" + EXTENT + ": expected quick or whole");
         };
     }
 

@@ -46,7 +46,7 @@ class TransactionContentionTest {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 20})
-    void everyTransferCommitsOnceAndReadersSeeTheTotal(int accounts) throws Exception {
+    void concurrentTransfersCommitOnceAndPreserveTheTotal(int accounts) throws Exception {
         int perThread = 150;
         try (Stave store = openWithSlowSync()) {
             Bank bank = new Bank(store, accounts).fund();

@@ -69,7 +69,7 @@ class TransactionTest {
     }
 
     @Test
-    void writesAreVisibleInsideAtOnceAndOutsideAfterTheCommit() {
+    void transactionSeesItsOwnWritesAndOthersOnlyAfterCommit() {
         numbers.put("old", 1L);
         run(tx -> {
             tx.put(KEY, new byte[] {2});
@@ -92,7 +92,7 @@ class TransactionTest {
     }
 
     @Test
-    void readsAreRepeatableAndAChangedKeyDiscardsTheAttempt() {
+    void readsAreRepeatableAndAConflictRetriesTheTransaction() {
         numbers.put("a", 1L);
         run(tx -> {
             long seen = tx.get(numbers, "a");
@@ -114,7 +114,7 @@ class TransactionTest {
     }
 
     @Test
-    void keyThatIsAbsentAgainAndBlindWritesAreNoConflict() {
+    void blindWritesAndCreateThenDeleteCauseNoConflict() {
         run(tx -> {
             assertNull(tx.get(numbers, "a"));
             tx.put(numbers, "blind", 1L);
@@ -162,7 +162,7 @@ class TransactionTest {
     }
 
     @Test
-    void givesUpAfterTheStatedNumberOfAttempts() {
+    void transactionThrowsConflictAfterMaxAttempts() {
         Consumer<Transaction> body = tx -> {
             tx.put(numbers, "b", tx.getOrDefault(numbers, "a", 0L));
             numbers.put("a", 1L);
@@ -183,7 +183,7 @@ class TransactionTest {
     }
 
     @Test
-    void putsSetKeepOrRemoveTheExpiry() {
+    void transactionalPutCanSetKeepOrRemoveTheExpiry() {
         WriteOptions keep =
                 WriteOptions.defaults().timeToLive(Duration.ofSeconds(5)).keepExpiry(true);
         List.of("kept", "removed", "deleted").forEach(key -> numbers.put(key, 1L, SECOND));
@@ -205,7 +205,7 @@ class TransactionTest {
     }
 
     @Test
-    void durabilityIsChosenForTheTransactionAndExpiryForEachPut() {
+    void durabilityIsSetPerTransactionAndExpiryPerPut() {
         WriteOptions sync = WriteOptions.defaults().durability(Durability.SYNC);
         assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.put(KEY, KEY, sync)));
         assertThrows(IllegalArgumentException.class, () -> store.transaction(tx -> tx.get(KEY), SECOND));
@@ -222,7 +222,7 @@ class TransactionTest {
     }
 
     @Test
-    void readsAndReplacesBlobsButRejectsValuesBeyondTheBatchLimit() {
+    void transactionHandlesBlobsButRejectsValuesOverBatchLimit() {
         store.put(KEY, new byte[5000]);
         run(tx -> tx.put(KEY, new byte[tx.get(KEY).length + 1]));
         assertEquals(5001, store.get(KEY).length);
@@ -236,7 +236,7 @@ class TransactionTest {
     }
 
     @Test
-    void arraysAreCopiedInBothDirections() {
+    void transactionCopiesArraysOnPutAndGet() {
         store.put(KEY, new byte[] {7});
         run(tx -> {
             tx.get(KEY)[0] = 0;
@@ -251,7 +251,7 @@ class TransactionTest {
     }
 
     @Test
-    void useAfterTheEndOrFromAnotherThreadIsRejected() {
+    void transactionRejectsUseAfterCommitOrFromAnotherThread() {
         Transaction leaked = store.transaction(tx -> {
             CompletableFuture.runAsync(() -> assertThrows(IllegalStateException.class, () -> tx.put(KEY, KEY)))
                     .join();
@@ -264,7 +264,7 @@ class TransactionTest {
     }
 
     @Test
-    void nestingIsRejectedAndLeavesTheThreadUsable() {
+    void nestedTransactionIsRejectedAndThreadStaysUsable() {
         assertThrows(IllegalStateException.class, () -> run(outer -> run(inner -> inner.put(KEY, KEY))));
         assertFalse(store.contains(KEY));
         run(tx -> tx.put(KEY, KEY));
@@ -272,7 +272,7 @@ class TransactionTest {
     }
 
     @Test
-    void keySpacesOfAnotherStoreAreRejected() {
+    void transactionRejectsKeySpaceOfAnotherStore() {
         try (Stave other = Engine.open(new SimulatedDirectory(), options, true)) {
             TypedStave<String, Long> typed = other.typed(Codec.STRING, Codec.LONG);
             assertThrows(IllegalArgumentException.class, () -> run(tx -> tx.get(other.space("raw"), KEY)));
@@ -281,14 +281,14 @@ class TransactionTest {
     }
 
     @Test
-    void closedStoreIsReported() {
+    void transactionOnClosedStoreThrows() {
         store.close();
         assertThrows(StoreClosedException.class, () -> run(tx -> {}));
         assertThrows(StoreClosedException.class, () -> run(tx -> tx.get(KEY)));
     }
 
     @Test
-    void interruptedTransactionStillQueuesBehindARetryAndKeepsItsFlag() throws Exception {
+    void interruptedTransactionWaitsForARetryingOneAndKeepsItsFlag() throws Exception {
         CompletableFuture<Background<Boolean>> rival = new CompletableFuture<>();
         run(tx -> {
             tx.put(numbers, "a", tx.getOrDefault(numbers, "a", 0L) + 1);

@@ -53,7 +53,7 @@ class TypedMapBulkTest {
     }
 
     @Test
-    void valueWrittenAfterThePredicateRanIsNotRemoved() {
+    void bulkRemoveKeepsValueOverwrittenAfterItWasTested() {
         AtomicBoolean race = new AtomicBoolean();
         Codec<String> racing = Codec.of(Codec.STRING::encode, bytes -> {
             if (race.getAndSet(false)) {
@@ -111,7 +111,7 @@ class TypedMapBulkTest {
     }
 
     @Test
-    void removeAllReadsOnlyItsArgument() {
+    void removeAllLooksUpItsArgumentsInsteadOfScanningTheMap() {
         map.putAll(entries(1000));
         long gets = store.stats().operations().gets();
         assertTrue(map.keySet().removeAll(Set.of("key 1")));
@@ -120,7 +120,7 @@ class TypedMapBulkTest {
     }
 
     @Test
-    void elementsThatCannotBeInTheMapAreIgnored() {
+    void bulkMethodsIgnoreNullWronglyTypedAndInvalidKeys() {
         map.putAll(Map.of("a", "1", "b", "2"));
         List<Object> foreign = Arrays.asList(null, 7, "", "\ud800", "k".repeat(70_000), Map.entry(7, 7), "a");
         assertFalse(map.keySet().containsAll(foreign));
@@ -131,7 +131,7 @@ class TypedMapBulkTest {
     }
 
     @Test
-    void putAllKeepsEntriesBeforeANullValue() {
+    void putAllKeepsEntriesWrittenBeforeANullValueFailsIt() {
         Map<String, String> entries = new TreeMap<>(Map.of("a", "1", "c", "3"));
         entries.put("b", null);
         assertThrows(NullPointerException.class, () -> map.putAll(entries));
@@ -139,7 +139,7 @@ class TypedMapBulkTest {
     }
 
     @Test
-    void predicateSeesEarlierRemovals() {
+    void removeIfPredicateSeesEarlierRemovals() {
         map.putAll(entries(20));
         map.keySet().removeIf(key -> map.size() > 5);
         assertEquals(5, map.size());

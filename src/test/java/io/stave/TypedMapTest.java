@@ -38,7 +38,7 @@ class TypedMapTest {
     }
 
     @TestFactory
-    Stream<DynamicNode> guavaTests() {
+    Stream<DynamicNode> mapViewPassesGuavaConcurrentMapSuite() {
         return nodes(ConcurrentMapTestSuiteBuilder.using(new Maps())
                 .named("map")
                 .withFeatures(

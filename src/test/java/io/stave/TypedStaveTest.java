@@ -58,7 +58,7 @@ class TypedStaveTest {
     }
 
     @Test
-    void rangesFollowTheBytesOfACodecThatDoesNotPreserveOrder() {
+    void rangesUseEncodedByteOrderIfCodecDoesNotPreserveOrder() {
         Codec<Integer> decimal = Codec.of(
                 number -> Codec.STRING.encode(number.toString()), bytes -> Integer.valueOf(Codec.STRING.decode(bytes)));
         TypedStave<Integer, Long> typed = space.typed(decimal, Codec.LONG);
@@ -156,7 +156,7 @@ class TypedStaveTest {
     }
 
     @Test
-    void changesCanBeFiltered() {
+    void typedChangeFeedCanBeFiltered() {
         stock.put("a", 1L);
         stock.put("b1", 2L);
         stock.delete("b1");

@@ -35,7 +35,7 @@ class AccessExpiryTest {
     }
 
     @Test
-    void readWithinMarginExtendsDeadlineWithoutRewrite() {
+    void smallExpiryExtensionOnReadDoesNotRewriteTheValue() {
         StoredEntry before = entry();
         space.extend(key, before, Duration.ofMinutes(90));
         space = openSpace();
@@ -45,20 +45,20 @@ class AccessExpiryTest {
     }
 
     @Test
-    void readBeyondMarginKeepsValueForFullDuration() {
+    void largeExpiryExtensionOnReadLastsTheFullDuration() {
         space.extend(key, entry(), Duration.ofDays(1));
         assertTrue(entry().deadline() > System.currentTimeMillis() + 23 * HOUR.toMillis());
         assertTrue(entry().expiry() >= entry().deadline());
     }
 
     @Test
-    void entryPastDeadlineIsAMissWhileItsRecordIsLive() {
+    void expiredCacheEntryIsAMissEvenIfItsRecordStillExists() {
         space.extend(key, entry(), Duration.ZERO);
         assertNull(entry());
     }
 
     @Test
-    void staleReadDoesNotMoveDeadlineOfNewerValue() {
+    void staleReadDoesNotChangeExpiryOfNewerValue() {
         StoredEntry older = entry();
         put();
         space.extend(key, older, Duration.ZERO);

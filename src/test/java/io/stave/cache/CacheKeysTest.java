@@ -195,7 +195,7 @@ class CacheKeysTest extends CacheFixture {
     }
 
     @Test
-    void evictFindsStoredKeyAfterOtherKeyOfSameClass() {
+    void evictAfterRestartFindsKeyDespiteOtherLookupOfSameClass() {
         Query nested = new Query(DayOfWeek.MONDAY, List.of(), new User("Ann", ""));
         cache.put(nested, "stale");
         restart();
@@ -214,7 +214,7 @@ class CacheKeysTest extends CacheFixture {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("changedKeys")
-    void storedKeyWhoseFieldsHaveChangedIsDropped(Pair keys) {
+    void entryIsDroppedIfFieldsOfItsKeyClassHaveChanged(Pair keys) {
         CacheSpace space = (CacheSpace) cache.getNativeCache();
         // Renaming the class in the stream gives what an earlier version of the new class would have written.
         byte[] old = new String(space.key(keys.key).serialized(), StandardCharsets.ISO_8859_1)
@@ -252,14 +252,14 @@ class CacheKeysTest extends CacheFixture {
     }
 
     @Test
-    void commasSeparateAllowedClasses() {
+    void allowedClassesMayBeCommaSeparated() {
         restart(CacheOptions.defaults().classes("com.shop.*, io.stave.cache.*"));
         cache.put("key", new Shape1(1));
         assertEquals(new Shape1(1), cache.get("key", Shape1.class));
     }
 
     @Test
-    void entriesOfRelease03AreDropped() {
+    void cacheEntriesWrittenByVersion03AreDropped() {
         byte[] stringKey = {2, 'k'};
         store.space("cache/test").put(stringKey, new byte[] {2, 'v'});
         restart();

@@ -20,7 +20,7 @@ class CacheLimitsTest extends CacheFixture {
     record Id(int id) implements Serializable {}
 
     @Test
-    void oversizedValueReplacesOnlyItsOwnEntry() {
+    void oversizedValueEvictsOnlyTheOldValueOfItsKey() {
         restart(THREE_ENTRIES);
         List.of(1, 2, 3).forEach(key -> cache.put(key, VALUE));
         cache.put(2, VALUE.repeat(4));
@@ -37,7 +37,7 @@ class CacheLimitsTest extends CacheFixture {
     }
 
     @Test
-    void lowerLimitKeepsTheNewestWrites() {
+    void loweringTheCacheLimitKeepsTheNewestEntries() {
         List.of(5, 4, 3, 2, 1).forEach(key -> cache.put(key, VALUE));
         restart(THREE_ENTRIES);
         assertEquals(List.of(1, 2, 3), cachedKeys());

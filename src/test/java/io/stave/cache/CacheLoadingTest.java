@@ -43,7 +43,7 @@ class CacheLoadingTest extends CacheFixture {
 
     @ParameterizedTest
     @EnumSource
-    void changeDuringALoadWins(Change change) {
+    void cacheUpdateDuringALoadIsNotOverwrittenByIt(Change change) {
         String loaded = cache.get("key", () -> {
             CompletableFuture.runAsync(() -> change.apply(cache)).join();
             return "stale";
@@ -54,7 +54,7 @@ class CacheLoadingTest extends CacheFixture {
 
     @ParameterizedTest
     @EnumSource
-    void changeWhileAFutureIsPendingWins(Change change) {
+    void cacheUpdateDuringAnAsyncLoadIsNotOverwrittenByIt(Change change) {
         CompletableFuture<String> source = new CompletableFuture<>();
         CompletableFuture<String> result = cache.retrieve("key", () -> source);
         change.apply(cache);
@@ -64,7 +64,7 @@ class CacheLoadingTest extends CacheFixture {
     }
 
     @Test
-    void callerAfterAnEvictionDoesNotJoinTheOlderLoad() {
+    void getAfterEvictDoesNotShareAnOlderInFlightLoad() {
         CompletableFuture<String> older = new CompletableFuture<>();
         CompletableFuture<String> first = cache.retrieve("key", () -> older);
         cache.evict("key");
@@ -125,20 +125,20 @@ class CacheLoadingTest extends CacheFixture {
     }
 
     @Test
-    void loadCancelledByAllCallersIsNotJoined() {
+    void newCallerDoesNotWaitForACancelledLoad() {
         assertTrue(cache.retrieve("key", CompletableFuture::new).cancel(true));
         assertEquals("fresh", retrieve("fresh").getNow(null));
     }
 
     @Test
-    void loadIsNotAwaitedBeyondTheTimeToLive() {
+    void callerWaitsForInFlightLoadNoLongerThanTheTtl() {
         restart(CacheOptions.defaults().timeToLive(Duration.ofMillis(20)));
         assertFalse(cache.retrieve("key", CompletableFuture::new).isDone());
         assertEquals("fresh", cache.get("key", () -> "fresh"));
     }
 
     @Test
-    void slowLoadThatWasReplacedStillFillsTheCache() {
+    void cancelledLoadThatCompletesLateStillFillsTheCache() {
         CompletableFuture<String> slow = new CompletableFuture<>();
         assertTrue(cache.retrieve("key", () -> slow).cancel(true));
         assertFalse(cache.retrieve("key", CompletableFuture::new).isDone());
@@ -152,7 +152,7 @@ class CacheLoadingTest extends CacheFixture {
     }
 
     @Test
-    void rejectedKeyFailsTheFuture() {
+    void asyncRetrieveWithInvalidKeyFailsTheFuture() {
         assertTrue(cache.retrieve(new Object()).isCompletedExceptionally());
         assertTrue(cache.retrieve(new Object(), CompletableFuture::new).isCompletedExceptionally());
     }

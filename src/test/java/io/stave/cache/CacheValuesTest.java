@@ -27,7 +27,7 @@ class CacheValuesTest extends CacheFixture {
     record Connection(int id) {}
 
     @Test
-    void dataClassesOfTheJdkNeedNoConfiguration() {
+    void jdkValueClassesCanBeCachedWithoutConfiguration() {
         List<Object> values = List.of(
                 new ConcurrentHashMap<>(Map.of("a", 1)),
                 new CopyOnWriteArrayList<>(List.of(1)),
@@ -52,7 +52,7 @@ class CacheValuesTest extends CacheFixture {
     }
 
     @Test
-    void classPatternsWorkAsDocumented() {
+    void allowedClassPatternsMatchAsDocumented() {
         for (String allowing : List.of(Price.class.getName(), "io.stave.cache.*", "com.shop.*; io.stave.**")) {
             restart(CacheOptions.defaults().classes(allowing));
             cache.put("key", new Price(1));

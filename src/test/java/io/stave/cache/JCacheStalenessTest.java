@@ -66,7 +66,7 @@ class JCacheStalenessTest {
     }
 
     @Test
-    void removalDuringLoadAllWins() throws Exception {
+    void keyRemovedDuringLoadAllStaysRemoved() throws Exception {
         for (Runnable removal :
                 List.<Runnable>of(() -> cache.remove("key"), () -> cache.removeAll(Set.of("key")), cache::removeAll)) {
             loadAll(removal);
@@ -75,7 +75,7 @@ class JCacheStalenessTest {
     }
 
     @Test
-    void putDuringLoadAllWinsForItsKeyOnly() throws Exception {
+    void putDuringLoadAllOverridesOnlyItsOwnKey() throws Exception {
         loadAll(() -> cache.put("key", "newer"));
         assertEquals("newer", cache.get("key"));
         loadAll(() -> cache.put("other", "newer"));
@@ -83,7 +83,7 @@ class JCacheStalenessTest {
     }
 
     @Test
-    void removeAllCancelsReadThrough() {
+    void valueLoadedDuringRemoveAllIsNotCached() {
         duringLoad = cache::removeAll;
         assertEquals("loaded", cache.get("key"));
         assertEquals(Map.of("key", "loaded"), cache.getAll(Set.of("key")));

@@ -48,7 +48,7 @@ class JCacheTest {
 
     /** Otherwise an application that embeds Stave and uses another provider would have two, and no default. */
     @Test
-    void providerIsFoundOnlyByName() {
+    void cachingProviderIsFoundOnlyByExplicitName() {
         assertFalse(ServiceLoader.load(CachingProvider.class).stream()
                 .anyMatch(found -> found.type().getName().startsWith("io.stave")));
         assertTrue(Caching.getCachingProvider(JCacheProvider.class.getName()) instanceof JCacheProvider);
@@ -65,7 +65,7 @@ class JCacheTest {
     }
 
     @Test
-    void cachesOutliveTheirManagerAndHaveLimits() throws IOException {
+    void cacheContentsSurviveManagerCloseAndObeySizeLimit() throws IOException {
         try (JCacheProvider provider = new JCacheProvider()) {
             CacheManager first = open(provider, "small.maxBytes", "300");
             Cache<Integer, String> small = first.createCache("small", new MutableConfiguration<Integer, String>());
@@ -106,7 +106,7 @@ class JCacheTest {
     }
 
     @Test
-    void maxBytesMayBeANumber() {
+    void maxBytesPropertyMayBeANumber() {
         Properties properties = new Properties();
         properties.put("maxBytes", 100L);
         try (JCacheProvider provider = new JCacheProvider()) {

@@ -130,7 +130,7 @@ class SpringCacheTest {
                     assertEquals(new Price("a", 2), prices.price("a", sizes));
                     assertNull(prices.price("", sizes));
                 }
-                assertEquals(start == 0 ? 2 : 0, prices.asked(), "what was kept outlives the application");
+                assertEquals(start == 0 ? 2 : 0, prices.asked(), "cached values survive a restart");
                 if (start == 1) {
                     prices.changed("a", new ArrayList<>(List.of(1, 2)));
                     assertEquals(new Price("a", 2), prices.price("a", List.of(1, 2)));
@@ -141,7 +141,7 @@ class SpringCacheTest {
     }
 
     @Test
-    void valuesExpire() {
+    void cachedValuesExpireAfterTheirTtl() {
         Cache cache = cache(CacheOptions.defaults().timeToLive(Duration.ofMinutes(1)));
         cache.put("key", "value");
         now.updateAndGet(before -> before.plusSeconds(59));
@@ -244,7 +244,7 @@ class SpringCacheTest {
 
         cache(CacheOptions.defaults().classes("io.stave.cache.*")).put("key", price);
         assertNull(strict.get("key"));
-        assertEquals(0, store.space("cache/cache").size(), "what cannot be read is removed");
+        assertEquals(0, store.space("cache/cache").size(), "unreadable entries are removed");
 
         Codec<Object> codec = Codec.of(
                 value -> Codec.STRING.encode(((Price) value).name()), name -> new Price(Codec.STRING.decode(name), 2));
@@ -256,7 +256,7 @@ class SpringCacheTest {
     }
 
     @Test
-    void clearDoesNotAffectKeySpaceOfSameName() {
+    void clearingACacheDoesNotAffectKeySpaceOfSameName() {
         store.space("cache").put(new byte[] {1}, new byte[] {1});
         Cache cache = cache(CacheOptions.defaults().maxBytes(1000));
         cache.put("key", "value");

@@ -93,7 +93,7 @@ class ArgumentDecoderTest {
     }
 
     @Test
-    void unrecoverableArgumentIsRejected() {
+    void argumentWhoseBytesCannotBeRecoveredIsRejected() {
         ArgumentDecoder arguments = arguments(StandardCharsets.US_ASCII);
         assertThrows(CommandException.class, () -> arguments.decode(new byte[0], "gr\ufffde"));
         assertArrayEquals(new String[] {"größe"}, arguments.decode(words("java", "Other"), "größe"));

@@ -57,7 +57,7 @@ class CommandsTest {
     }
 
     @Test
-    void dataCommandsRejectServerStore() {
+    void dataCommandsRejectAStoreOwnedByAServer() {
         Path served = directory.resolve("served");
         StandaloneService.open(served, Durability.OS, Map.of()).close();
         for (CommandResult run : List.of(
@@ -231,7 +231,7 @@ class CommandsTest {
     }
 
     @Test
-    void openStoreIsReadableButNotWritable() {
+    void storeOpenInAnotherWriterIsReadableButNotWritable() {
         try (Stave open = Stave.open(store, MANUAL)) {
             assertTrue(open.put(bytes("a"), bytes("b")) > 0);
             for (List<Object> command : reading(directory.resolve("report.html"))) {
@@ -316,7 +316,7 @@ class CommandsTest {
                         all.append(CommandResult.of(command.toArray()).out()));
         all.append(CommandResult.of("scan", "--utf8", store).out());
         assertEquals(-1, all.indexOf("\u001b"));
-        assertTrue(all.indexOf("0x1b5b324a3c696d67207372633d783e") > 0, "the key is told in hexadecimal");
+        assertTrue(all.indexOf("0x1b5b324a3c696d67207372633d783e") > 0, "the key is shown in hexadecimal");
         assertEquals(
                 0,
                 CommandResult.of("report", "--utf8", "--biggest=1000", "--html", html, store)
@@ -324,7 +324,7 @@ class CommandsTest {
         String page = Files.readString(html);
         assertFalse(page.contains("<img") || page.contains("\u001b"), page);
         assertTrue(page.contains("&lt;img src=x&gt;"), page);
-        assertFalse(page.matches("(?s).*(https?:)?//[a-z].*"), "it refers to nothing");
+        assertFalse(page.matches("(?s).*(https?:)?//[a-z].*"), "the page references no external resource");
     }
 
     @Test
@@ -398,13 +398,13 @@ class CommandsTest {
     }
 
     @Test
-    void watchRequiresAWriter() {
+    void watchFailsIfNoWriterHasTheStoreOpen() {
         assertEquals(1, CommandResult.of("watch", store).code());
     }
 
     /** A killed writer leaves a STATS file that never changes again. */
     @Test
-    void watchExitsIfOnlyStatsFileRemains() throws IOException {
+    void watchExitsIfStatsFileWasLeftByAKilledWriter() throws IOException {
         Files.writeString(store.resolve("STATS"), "stave-stats 1\nkeys 1\nend\n");
         CommandResult watch = CommandResult.of("watch", "--interval=1ms", store);
         assertEquals(0, watch.code(), watch.err());

@@ -56,7 +56,7 @@ class DiagnosticsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"\377form", "\377applied"})
-    void findExplainsTheKeyPrefixOfAServer(String marker) {
+    void hintFindExplainsKeyPrefixInAServersStore(String marker) {
         put("\0hello");
         assertFalse(
                 assertPrints(1, "absent", "hint", "find", directory, "hello").contains("server"));
@@ -101,7 +101,7 @@ class DiagnosticsTest {
     }
 
     @Test
-    void manifestIsNotCalledADamagedHint() {
+    void hintShowReportsManifestAsWrongFileTypeNotAsDamage() {
         Path manifest = GoldenStore.GOLDEN.resolve("MANIFEST");
         String printed = assertPrints(3, "not a hint file", "hint", "show", manifest);
         assertTrue(printed.contains("this is a MANIFEST"), printed);
@@ -110,14 +110,14 @@ class DiagnosticsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"show", "verify"})
-    void newerHintIsNotCalledDamaged(String command) throws IOException {
+    void hintOfNewerFormatIsNotReportedAsDamaged(String command) throws IOException {
         Path hint = Files.copy(Path.of("hints", "damaged", "newer-version.hint"), directory.resolve("new.hint"));
         String printed = assertPrints(3, "inspect it with the release that wrote it", "hint", command, hint);
         assertFalse(printed.contains("damaged"), printed);
     }
 
     @Test
-    void restoreDescribesItsSourceAsTheCheckpoint() {
+    void restoreHelpDescribesItsSourceAsACheckpoint() {
         assertPrints(0, "STORE The checkpoint", "help", "restore");
         assertPrints(0, "STORE DIRECTORY", "help", "restore");
     }

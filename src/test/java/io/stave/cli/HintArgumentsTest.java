@@ -70,7 +70,7 @@ class HintArgumentsTest {
     }
 
     @Test
-    void filesSegmentsAndStoresCanBeCombined() {
+    void hintCommandAcceptsFilesSegmentsAndStoresTogether() {
         Path store = GoldenStore.GOLDEN;
         Path first = store.resolve("0000000000000001.hint");
         assertPrints(0, "2 hints, 0 damaged", "hint", "show", store);
@@ -86,7 +86,7 @@ class HintArgumentsTest {
     }
 
     @Test
-    void standaloneFileIsNotDeclaredUndamaged() {
+    void verifyOfStandaloneHintSaysItsSegmentWasNotChecked() {
         Path stale = DAMAGED.resolve("segment-with-another-digest.hint");
         assertFalse(assertPrints(0, "cannot be compared with its segment", "hint", "verify", stale)
                 .contains("no damage"));
@@ -94,7 +94,7 @@ class HintArgumentsTest {
     }
 
     @Test
-    void unreadableCountIsUnknown() {
+    void entryCountOfCorruptHintIsShownAsUnknown() {
         Path hint = DAMAGED.resolve("block-bit-flipped.hint");
         assertPrints(3, "entries unknown", "hint", "show", hint);
         assertPrints(3, "\"entries\" : null", "hint", "show", "--json", hint);
@@ -103,7 +103,7 @@ class HintArgumentsTest {
     }
 
     @Test
-    void dataDirectoryOfAServerPointsToItsStore() throws IOException {
+    void errorForServerDataDirectoryPointsToItsStore() throws IOException {
         Path store = GoldenStore.copy(directory.resolve("store"));
         assertPrints(2, "its store is " + store, "info", directory);
         assertPrints(2, "its store is " + store, "hint", "verify", directory);

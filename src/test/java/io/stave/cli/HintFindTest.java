@@ -48,7 +48,7 @@ class HintFindTest {
     }
 
     @Test
-    void agreesWithAnOpenStoreAcrossOverwritesDeletesAndMerges() {
+    void hintFindAgreesWithStoreAfterOverwritesDeletesAndMerges() {
         Random random = new Random(1);
         try (Stave open = Stave.open(store, SMALL_SEGMENTS)) {
             for (int round = 0; round < 3; round++) {
@@ -99,7 +99,7 @@ class HintFindTest {
     }
 
     @Test
-    void readsOnlyTheFiltersAndTheBlockThatMayHoldTheKey() throws IOException {
+    void hintFindReadsOnlyBloomFiltersAndOneCandidateBlock() throws IOException {
         long version = 0;
         try (Stave open = Stave.open(store, Options.defaults().durability(Durability.OS))) {
             for (int i = 0; i < 2000; i++) {
@@ -114,7 +114,7 @@ class HintFindTest {
     }
 
     @Test
-    void findsKeysThatAreLongerThanTheFences() {
+    void hintFindFindsKeysLongerThanTheIndexPrefix() {
         String prefix = "p".repeat(1000);
         try (Stave open = Stave.open(store)) {
             for (int i = 10; i < 40; i++) {
@@ -127,13 +127,13 @@ class HintFindTest {
     }
 
     @Test
-    void readsHintsWithoutAnIndex() {
+    void hintFindReadsHintsWithoutAnIndex() {
         assertWinner(4, assertFinds(0, "live", GoldenStore.WITH_HINTS_OF_VERSION_1, "apple"));
         assertWinner(5, assertFinds(1, "deleted", GoldenStore.WITH_HINTS_OF_VERSION_1, "pear"));
     }
 
     @Test
-    void damagedOrMissingHintDoesNotChangeTheWinner() throws IOException {
+    void hintFindReturnsNewestRecordDespiteDamagedOrMissingHint() throws IOException {
         Path hint = GoldenStore.copy(store).resolve(SECOND_HINT);
         byte[] intact = Files.readAllBytes(hint);
         for (var damage : DamagedHints.all().entrySet()) {
@@ -147,7 +147,7 @@ class HintFindTest {
     }
 
     @Test
-    void damagedSegmentMakesTheResultUnknown() throws IOException {
+    void hintFindReportsUnknownIfASegmentIsDamaged() throws IOException {
         flip(GoldenStore.copy(store).resolve("0000000000000002.seg"), 110);
         assertFinds(3, "unknown", store, "apple");
         Files.delete(store.resolve(SECOND_HINT));

@@ -68,7 +68,7 @@ class HintRebuildTest {
         assertTrue(complaints.get(1).contains(second.getFileName() + " is corrupt")
                 && run.err().contains("no file"));
         assertEquals(segments.size() - 2, run.out().lines().count(), run.out());
-        assertArrayEquals(kept, Files.readAllBytes(hint(first)), "nothing better was to be had");
+        assertArrayEquals(kept, Files.readAllBytes(hint(first)), "the hint of the corrupt segment is left unchanged");
         for (Path segment : segments.subList(2, segments.size())) {
             assertEquals(0, CommandResult.of("hint", "verify", segment).code(), segment::toString);
         }

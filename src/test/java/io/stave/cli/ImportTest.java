@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests that an import accepts the common file formats, and reports the line and reason for each entry it rejects. */
 class ImportTest {
 
-    /** The entries in every file of {@link #allFormatsYieldTheSameEntries}. */
+    /** The entries in every file of {@link #allImportFormatsYieldTheSameEntries}. */
     private static final List<String> ENTRIES = List.of(
             "{\"key\":\"Zoë\",\"value\":\"a, \\\"b\\\"; c\"}",
             "{\"key\":\"n\",\"value\":\"42\"}",
@@ -71,7 +71,7 @@ class ImportTest {
     }
 
     @TestFactory
-    Stream<DynamicTest> allFormatsYieldTheSameEntries() {
+    Stream<DynamicTest> allImportFormatsYieldTheSameEntries() {
         Charset utf16 = StandardCharsets.UTF_16LE;
         String tabs = TABLE.replaceFirst(",", "\t")
                 .replace("ë,", "ë\t")
@@ -217,7 +217,7 @@ class ImportTest {
     }
 
     @Test
-    void badlyQuotedRowIsRejectedWithLinesItSpans() throws IOException {
+    void errorForBadlyQuotedRowNamesTheLinesItSpans() throws IOException {
         assertRefused(
                 load("key,value\na,\"x\" y\nb,1,2\nc,3\n,3\nd\nd,\"4\ne,5\n"),
                 1,

@@ -67,7 +67,7 @@ class LargeValueMemoryTest {
         assertEquals("put 1 entry\n", run("import", "--create", copy, export));
         assertSame(copy);
         stave(Redirect.from(value.toFile()), got, "put", copy, "large");
-        assertEquals(1, blobs(copy), "the one that was replaced is gone");
+        assertEquals(1, blobs(copy), "the replaced blob is deleted");
         stave(Redirect.PIPE, got, "get", "--json", copy, "large");
         try (InputStream in = Files.newInputStream(got)) {
             String begin = "{\"schema\":1,\"key\":\"large\",\"value64\":\"";
@@ -145,7 +145,7 @@ class LargeValueMemoryTest {
                 .redirectError(err.toFile())
                 .start();
         try {
-            assertTrue(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS), "the command does not end");
+            assertTrue(process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS), "the command did not exit");
             assertEquals(0, process.exitValue(), () -> String.join(" ", command) + "\n" + read(err));
         } finally {
             process.destroyForcibly();

@@ -101,7 +101,7 @@ class LargeValuesTest {
         assertTrue(verify.out().contains(name + " at offset " + (HEADER + CHUNK)), verify.out());
         assertTrue(verify.out().contains("a chunk with checksum"), verify.out());
         assertTrue(verify.out().contains("1 damaged or missing: 7.8 KiB in 2 blobs"), verify.out());
-        assertTrue(verify.out().contains("matches the segments"), "that says nothing about the keydir");
+        assertTrue(verify.out().contains("matches the segments"), "a corrupt blob does not affect the keydir check");
         assertEquals(3, CommandResult.of("get", store, "a").code());
         assertEquals(0, CommandResult.of("get", store, "b").code());
         CommandResult export = CommandResult.of("export", store);
@@ -111,7 +111,7 @@ class LargeValuesTest {
     }
 
     @Test
-    void corruptTableAndMissingBlobAreReported() throws IOException {
+    void verifyReportsCorruptAndMissingBlobFiles() throws IOException {
         byte[] bytes = Files.readAllBytes(first);
         bytes[bytes.length - 1] ^= 1;
         Files.write(first, bytes);
@@ -125,7 +125,7 @@ class LargeValuesTest {
     }
 
     @Test
-    void orphansAndUploadsAreReportedButNotErrors() throws IOException {
+    void orphanBlobsAndPendingUploadsAreListedButAreNotErrors() throws IOException {
         try (Stave open = Stave.open(store, OPTIONS);
                 BlobUpload upload = open.beginUpload("c".getBytes())) {
             upload.write(1, ByteBuffer.allocate(CHUNK));
@@ -191,7 +191,7 @@ class LargeValuesTest {
     void scanShowsBlobLengthWithoutReadingIt() throws IOException {
         assertTrue(
                 CommandResult.of("scan", "--prefix=a", store).out().contains("a\t<large value of 5,000 bytes>\n"),
-                "in order too");
+                "also in an ordered scan");
         Files.delete(first);
         CommandResult scan = CommandResult.of("scan", store);
         assertEquals(0, scan.code(), scan.err());

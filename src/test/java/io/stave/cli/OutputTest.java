@@ -100,16 +100,16 @@ class OutputTest {
         for (String command : List.of("info STORE", "put STORE a b", "scan STORE", "segment dump --values STORE 1")) {
             FailingOutput head = new FailingOutput(0, "Broken pipe");
             assertEquals("", run(0, head, command), command);
-            assertTrue(head.writes <= 5 || command.startsWith("info"), () -> command + " went on: " + head.writes);
+            assertTrue(head.writes <= 5 || command.startsWith("info"), () -> command + " kept writing: " + head.writes);
         }
         FailingOutput head = new FailingOutput(1, "Broken pipe");
         assertEquals("", run(141, head, "export STORE"));
-        assertTrue(head.writes <= 5, () -> "export went on: " + head.writes);
+        assertTrue(head.writes <= 5, () -> "export kept writing: " + head.writes);
     }
 
     /** A wrapped line takes two rows, so each refresh would start lower than the previous one. */
     @Test
-    void inPlaceWatchDoesNotWrapLines() throws IOException {
+    void watchDisablesLineWrappingOnATerminal() throws IOException {
         Files.writeString(store.resolve("STATS"), "stave-stats 1\nkeys 1\nend\n");
         ByteArrayOutputStream screen = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(screen, true, StandardCharsets.UTF_8);

@@ -92,7 +92,7 @@ class RepairTest {
     }
 
     @Test
-    void lostKeyFoundInHintIsReportedAndAbsent() throws IOException {
+    void repairReportsLostKeyNamedInHintAndLeavesItAbsent() throws IOException {
         Path store = filled();
         Path segment = damage(store, 77);
         byte[] damaged = Files.readAllBytes(segment);
@@ -139,7 +139,7 @@ class RepairTest {
 
     /** Overwritten and deleted values stay hidden although the record that shadowed them is lost. */
     @Test
-    void valueShadowedByLostRecordIsNotResurrected() throws IOException {
+    void repairDoesNotResurrectValueOverwrittenByLostRecord() throws IOException {
         Path store = directory.resolve("store");
         try (Stave open = Stave.open(store, MANUAL)) {
             open.put(key(1), value(1));
@@ -196,7 +196,7 @@ class RepairTest {
 
     /** The writer zero-fills ahead of the log, and those zeros must be told apart from a record's own. */
     @Test
-    void lastRecordThatEndsInZerosIsKept() throws IOException {
+    void repairKeepsLastRecordThatEndsInZeros() throws IOException {
         Path store = directory.resolve("store");
         Path copy = Files.createDirectory(directory.resolve("copy"));
         byte[] zeros = new byte[100];

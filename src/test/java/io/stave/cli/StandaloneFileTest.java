@@ -40,7 +40,7 @@ class StandaloneFileTest {
     }
 
     @Test
-    void intactFilesAreShownRegardlessOfName() throws IOException {
+    void intactHintAndSegmentFilesAreShownRegardlessOfName() throws IOException {
         for (String name : List.of("copied", "0000000000000002.hint")) {
             Path hint = copy(name, Files.readAllBytes(HINT));
             assertSays(0, "checksums are valid", CommandResult.of("hint", "show", hint));

@@ -151,7 +151,7 @@ class GuideExamplesTest {
     }
 
     @Test
-    void examplesCompileAndRun(@TempDir Path directory) throws Exception {
+    void guideExamplesCompileAndRun(@TempDir Path directory) throws Exception {
         List<Block> examples = Pages.page("docs/GUIDE.md").blocks("java");
         assertTrue(examples.size() > 10, "only " + examples.size() + " examples were found");
         StringBuilder source = new StringBuilder(FRAME);

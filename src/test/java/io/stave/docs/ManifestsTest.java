@@ -27,7 +27,7 @@ class ManifestsTest {
     @ParameterizedTest
     @ValueSource(strings = {"server", "cluster", "restore"})
     void manifestsMatchTheKubernetesSchema(String name) throws Exception {
-        assumeTrue(isThere(MODELS + "V1Service"), "SKIPPED: the models of Kubernetes come with 'mvn test'");
+        assumeTrue(isThere(MODELS + "V1Service"), "SKIPPED: the Kubernetes models are only available under 'mvn test'");
         int checked = 0;
         for (Object document : new Yaml().loadAll(text(name))) {
             Map<?, ?> object = (Map<?, ?>) document;

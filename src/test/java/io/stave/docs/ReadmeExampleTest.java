@@ -20,7 +20,7 @@ class ReadmeExampleTest {
     private Path directory;
 
     @Test
-    void compilesAndRuns() throws Exception {
+    void readmeExampleCompilesAndRuns() throws Exception {
         Path store = directory.resolve("store");
         String printed = ExampleCode.run(directory, "Hello", example(), store);
 

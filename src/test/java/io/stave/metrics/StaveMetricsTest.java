@@ -184,7 +184,7 @@ class StaveMetricsTest {
                             "stave.space.amplification",
                             "stave.write.amplification"),
                     noUnit,
-                    "shares, ratios and truths have no unit");
+                    "ratios and booleans have no unit");
         }
     }
 
@@ -192,18 +192,18 @@ class StaveMetricsTest {
     void statsAreFetchedOncePerScrape() {
         try (Stave store = Stave.open(directory, OPTIONS)) {
             metrics(counted(store), "orders").bindTo(registry);
-            assertEquals(0, asked.get(), "nobody has scraped");
+            assertEquals(0, asked.get(), "no scrape has happened yet");
             for (int i = 1; i <= 3; i++) {
                 assertTrue(scrape().size() > 40);
                 assertEquals(i, asked.get());
             }
             registry.scrape();
-            assertEquals(3, asked.get(), "no second has passed");
+            assertEquals(3, asked.get(), "less than a second has passed");
         }
     }
 
     @Test
-    void closedStoreIsNotLiveAndKeepsItsCounters() {
+    void closedStoreReportsNotLiveAndKeepsItsCounters() {
         try (Stave store = Stave.open(directory, OPTIONS)) {
             metrics(store, "orders").bindTo(registry);
             work(store);
@@ -275,7 +275,7 @@ class StaveMetricsTest {
             assertEquals(1, samples.get("stave_keys{store=\"writer\"}"));
             assertEquals(0, samples.get("stave_keys{store=\"reader\"}"), "it was not refreshed");
             assertEquals(1, samples.get("stave_live{store=\"reader\"}"));
-            assertFalse(samples.containsKey("stave_ready{store=\"reader\"}"), "it does not write");
+            assertFalse(samples.containsKey("stave_ready{store=\"reader\"}"), "a read-only store has no readiness gauge");
             assertEquals(
                     0, other.get("stave.keys").tag("store", "reader").gauge().value());
 

@@ -21,7 +21,7 @@ class MutantsTest {
             .toList();
 
     @Test
-    void everyEditMatchesExactlyOnePlace() throws IOException {
+    void everyMutationMatchesExactlyOnePlaceInTheSource() throws IOException {
         List<String> wrong = new ArrayList<>();
         for (Mutant mutant : MUTANTS) {
             for (Mutant.Edit edit : mutant.edits()) {
@@ -35,7 +35,7 @@ class MutantsTest {
     }
 
     @Test
-    void editIgnoresLineBreaksAndCommentsButNotLiterals() {
+    void mutationMatchingIgnoresLayoutAndCommentsButNotLiterals() {
         Mutant.Edit edit = new Mutant.Edit("A.java", "sync(file, \"a b\");\n", "skip();");
         assertEquals("{ skip(); }", edit.applyTo("{ sync( // why\n file, /* what */ \"a b\"); }"));
         assertThrows(IllegalStateException.class, () -> edit.applyTo("{ sync(file, \"ab\"); }"));

@@ -72,7 +72,7 @@ class MutationCheck {
         TreeSet<String> tests = new TreeSet<>();
         mutants.forEach(mutant -> tests.addAll(mutant.tests()));
         Stream<DynamicTest> control = Stream.of(DynamicTest.dynamicTest(
-                "the code as it is passes", () -> assertEquals(MutantTestRunner.EXIT_SURVIVED, judge(null, tests))));
+                "unmodified code passes", () -> assertEquals(MutantTestRunner.EXIT_SURVIVED, judge(null, tests))));
         return Stream.concat(
                 control, mutants.stream().map(mutant -> DynamicTest.dynamicTest(mutant.name(), () -> convict(mutant))));
     }
@@ -82,7 +82,7 @@ class MutationCheck {
         Mutation.compile(mutant, classes);
         int verdict = judge(classes, mutant.tests());
         if (verdict == MutantTestRunner.EXIT_SURVIVED) {
-            fail("'" + mutant + "' was not noticed by " + mutant.tests());
+            fail("'" + mutant + "' survived " + mutant.tests());
         }
         assertEquals(MutantTestRunner.EXIT_KILLED, verdict);
     }

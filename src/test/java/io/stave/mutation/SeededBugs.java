@@ -36,7 +36,7 @@ public final class SeededBugs {
         Mutant bug = Mutants.seeded().stream()
                 .filter(one -> one.name().equals(name))
                 .findFirst()
-                .orElseThrow(() -> new IllegalArgumentException("there is no bug '" + name + "'"));
+                .orElseThrow(() -> new IllegalArgumentException("unknown bug '" + name + "'"));
         try {
             Mutation.compile(bug, into);
         } catch (IOException e) {

@@ -77,7 +77,7 @@ class StaveAutoConfigurationTest {
     }
 
     @Test
-    void emptyDirectoryIsNotTheWorkingDirectory() {
+    void blankDirectoryPropertyDoesNotOpenTheWorkingDirectory() {
         for (String readOnly : List.of("false", "true")) {
             application
                     .withPropertyValues("stave.directory=", "stave.read-only=" + readOnly)
@@ -120,7 +120,7 @@ class StaveAutoConfigurationTest {
     }
 
     @Test
-    void neitherActuatorNorMicrometerIsNeeded() {
+    void autoConfigurationWorksWithoutActuatorOrMicrometer() {
         withDirectory()
                 .withClassLoader(new FilteredClassLoader(HealthIndicator.class, MeterBinder.class))
                 .run(context -> assertFalse(context.getBeansOfType(Stave.class).isEmpty()));

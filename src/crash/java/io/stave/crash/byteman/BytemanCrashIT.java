@@ -31,7 +31,7 @@ class BytemanCrashIT {
     private final long start = System.nanoTime();
 
     @TestFactory
-    Stream<DynamicTest> rules() throws Exception {
+    Stream<DynamicTest> noInjectedFaultLosesAnAcknowledgedWrite() throws Exception {
         Files.deleteIfExists(REPORT);
         Plan plan = new Plan(Rules.library(), System.getProperty("byteman"));
         System.out.println("Byteman suite: running " + plan.scope());

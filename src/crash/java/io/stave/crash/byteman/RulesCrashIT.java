@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class RulesCrashIT {
 
     @Test
-    void everyRuleCompilesAndMatchesCode() throws Exception {
+    void everyBytemanRuleCompilesAndMatchesCode() throws Exception {
         String errors = Rules.typeErrors(Rules.all()).entrySet().stream()
                 .map(error -> "Rule '" + error.getKey().name() + "': " + error.getValue())
                 .collect(Collectors.joining("\n"));
@@ -26,7 +26,7 @@ class RulesCrashIT {
     }
 
     @Test
-    void ruleForAMissingMethodIsReported() throws Exception {
+    void bytemanRuleForAMissingMethodIsReported() throws Exception {
         String text = "RULE %s\nCLASS io.stave.engine.Engine\nMETHOD %s\nIF TRUE\nDO killJVM()\nENDRULE\n";
         List<Rule> rules =
                 Rule.parse(Path.of("a.btm"), text.formatted("good", "close") + text.formatted("stale", "renamed"));
@@ -34,7 +34,7 @@ class RulesCrashIT {
     }
 
     @Test
-    void ruleThatNeverFiresFails() throws Exception {
+    void bytemanRuleThatNeverFiresFailsItsTest() throws Exception {
         Outcome outcome = run("""
                 RULE unreachable
                 # during: close
@@ -49,7 +49,7 @@ class RulesCrashIT {
     }
 
     @Test
-    void lostWritesAreCounted() throws Exception {
+    void writesLostToAnInjectedBugAreCounted() throws Exception {
         Outcome outcome = run("""
                 RULE bug: merges drop records
                 # every: 1
@@ -75,7 +75,7 @@ class RulesCrashIT {
     }
 
     @Test
-    void everyClusterRuleHasAPrefixThatAScenarioLoads() throws Exception {
+    void everyClusterRuleIsLoadedBySomeScenario() throws Exception {
         assertFalse(Rules.cluster().isEmpty());
         for (Rule rule : Rules.cluster()) {
             assertTrue(rule.name().matches("(bug|fault|step): .*"), "no test loads the rule '" + rule.name() + "'");

@@ -39,7 +39,7 @@ class SuiteTest {
             merge: a        | merge: a
             jdk, merge: a b | merge: a b, fsync [PUT], fsync [MERGE@2]
             """)
-    void selectorChoosesExperiments(String selector, String expected) {
+    void ruleSelectorPicksTheMatchingTestCases(String selector, String expected) {
         List<Experiment> experiments = plan(SCRIPT, selector).experiments();
         assertEquals(
                 expected,
@@ -47,12 +47,12 @@ class SuiteTest {
     }
 
     @Test
-    void selectorThatMatchesNothingIsRejected() {
+    void ruleSelectorThatMatchesNothingIsRejected() {
         assertThrows(IllegalArgumentException.class, () -> plan(SCRIPT, "merge: a,marge"));
     }
 
     @Test
-    void partialRunStatesItsShare() {
+    void partialRunReportsHowManyRulesItCovers() {
         assertEquals("all 4 rules", plan(SCRIPT, "true").scope());
         assertEquals("2 of 4 rules, selected by 'fsync'", plan(SCRIPT, "fsync").scope());
         assertTrue(plan(SCRIPT, null).scope().startsWith("a SAMPLE of 1 of 4 rules"));
@@ -69,7 +69,7 @@ class SuiteTest {
             '# expect: PUT'             | EXCEPTION from OPERATION
             RULE nested                 | no ENDRULE
             """)
-    void invalidSettingIsRejected(String setting, String message) {
+    void invalidRuleSettingIsRejected(String setting, String message) {
         String script = SCRIPT + rule("bad", setting, "killJVM()");
         String actual = assertThrows(IllegalArgumentException.class, () -> plan(script, "fsync"))
                 .getMessage();

@@ -111,7 +111,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void correctHistoriesAreAccepted() {
+    void checkerAcceptsCorrectHistories() {
         for (int seed = 0; seed < HISTORIES; seed++) {
             assertEquals(List.of(), run(seed, seed % 2 == 0, null).violations(), "seed " + seed);
         }
@@ -130,7 +130,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void lostWritesAndStaleReadsAreReportedAsSuch() {
+    void checkerClassifiesLostWritesAndStaleReads() {
         KeyHistory history = new KeyHistory("key");
         history.add(new Operation(Kind.WRITE, 0, 1, 0, 10, "a", false));
         history.add(new Operation(Kind.WRITE, 0, 2, 20, 30, "b", false));
@@ -145,7 +145,7 @@ class KeyHistoryTest {
 
     /** Clients move on to other keys while histories are checked, but some still have requests in flight. */
     @Test
-    void operationsInFlightWhileSettlingAreNotViolations() {
+    void checkerAcceptsOperationsInFlightWhenHistoryIsTruncated() {
         KeyHistory history = new KeyHistory("key");
         Operation write = new Operation(Kind.WRITE, 0, 2, 35, KeyHistory.NEVER, "b", false);
         Operation replace = new Operation(Kind.REPLACE, 1, 3, 36, KeyHistory.NEVER, "c", false);
@@ -173,7 +173,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void localReadsAreNoStalerThanTheReportedLag() {
+    void checkerRejectsLocalReadsStalerThanTheReportedLag() {
         Operation first = operation(Kind.WRITE, 1, 0, 10);
         Operation second = operation(Kind.WRITE, 2, 20, 30);
         assertEquals(
@@ -192,7 +192,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void indeterminateWriteMustPersistOnceRead() {
+    void checkerRequiresIndeterminateWriteToPersistOnceRead() {
         Operation write = operation(Kind.WRITE, 2, 20, KeyHistory.NEVER);
         Operation add = operation(Kind.ADD, 0, 20, KeyHistory.NEVER);
         for (long value : new long[] {1, 0}) {
@@ -214,7 +214,7 @@ class KeyHistoryTest {
     }
 
     @Test
-    void conditionsAreNotCheckedAfterAnIndeterminateWrite() {
+    void checkerIgnoresConditionsAfterAnIndeterminateWrite() {
         Operation change = operation(Kind.CHANGE, 2, 20, 30);
         Operation mismatch = operation(Kind.MISMATCH, 0, 20, 30);
         for (Operation conditional : List.of(change, mismatch)) {

@@ -56,7 +56,7 @@ final class KeyOrder {
         open.push(new Position(new BitSet(), KeyHistory.ABSENT));
         while (!open.isEmpty()) {
             if (System.nanoTime() > deadline) {
-                return List.of(key + ": " + sorted.size() + " operations cannot be judged in " + SEARCH_TIMEOUT_SECONDS
+                return List.of(key + ": " + sorted.size() + " operations cannot be checked in " + SEARCH_TIMEOUT_SECONDS
                         + " s");
             }
             Position position = follow(open.pop());
@@ -168,7 +168,7 @@ final class KeyOrder {
         List<Integer> left = possible(furthest.done);
         boolean lost = left.stream().anyMatch(i -> sorted.get(i).last());
         StringBuilder text = new StringBuilder((lost ? KeyHistory.LOST : "") + key
-                + ": no order explains these answers. At last it had " + furthest.state + " while there were left:");
+                + ": no linearization explains these responses. The search stopped at value " + furthest.state + " with these operations remaining:");
         long end = left.stream().mapToLong(i -> sorted.get(i).end()).min().orElse(0);
         left.stream() // Of the stale reads, list only the one that ends first and so blocks all later operations.
                 .map(sorted::get)

@@ -118,7 +118,7 @@ public final class Linearizability {
         Map<Long, Call> lost = new HashMap<>();
         for (Call call : calls) {
             if (call.wrote() && writes.put(call.version(), new Write(call, call.version())) != null) {
-                violate(call, "was given a version that another write has");
+                violate(call, "was assigned the same version as another write");
             } else if (call.kind().writes() && !call.answered()) {
                 lost.put(call.id(), call);
             }
@@ -142,11 +142,11 @@ public final class Linearizability {
     private void judgeShown(Call read, TreeMap<Long, Write> writes, Floor floor) {
         Write shown = writes.get(read.version());
         if (shown == null || shown.call.kind().deletes() || shown.call.id() != read.value()) {
-            violate(read, "was shown what nobody wrote, but " + (shown == null ? "nothing" : shown.call));
+            violate(read, "read a value that was never written; that version belongs to " + (shown == null ? "nothing" : shown.call));
         } else if (shown.call.start() > read.end()) {
-            violate(read, "was shown what was written later, by " + shown.call);
+            violate(read, "read a value that was written later, by " + shown.call);
         } else if (floor.before(read.start()) > read.version()) {
-            violate(read, "was shown what was not there any more: " + writes.get(floor.before(read.start())).call);
+            violate(read, "read a stale value, already replaced by " + writes.get(floor.before(read.start())).call);
         }
     }
 
@@ -159,7 +159,7 @@ public final class Linearizability {
         boolean deleted = writes.tailMap(latest, false).values().stream()
                 .anyMatch(write -> write.call.kind().deletes() && write.call.start() < call.end());
         if (!deleted && !mayFollow(writes.get(latest), lost, call, true)) {
-            violate(call, "found nothing where there was " + writes.get(latest).call);
+            violate(call, "found the key absent despite " + writes.get(latest).call);
         }
     }
 
@@ -191,7 +191,7 @@ public final class Linearizability {
                     && mayFollow(before, lost, call, false);
         }
         if (!met) {
-            violate(call, "was carried out, and yet before it there was " + (before == null ? "nothing" : before.call));
+            violate(call, "was applied although the preceding write was " + (before == null ? "nothing" : before.call));
         }
     }
 
@@ -207,7 +207,7 @@ public final class Linearizability {
                 || mayFollow(latest, lost, call, true)
                 || mayFollow(latest, lost, call, false);
         if (asExpected && !changed) {
-            violate(call, "was refused, though all the time there was what it expected");
+            violate(call, "was rejected although its condition held throughout");
         }
     }
 
@@ -218,8 +218,8 @@ public final class Linearizability {
             if (floor.before(write.call.start()) >= write.version) {
                 violate(
                         write.call,
-                        "was given version " + write.version + ", when version " + floor.before(write.call.start())
-                                + " was there already");
+                        "was assigned version " + write.version + ", when version " + floor.before(write.call.start())
+                                + " already existed");
             }
         }
     }

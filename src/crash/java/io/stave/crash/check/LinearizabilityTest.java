@@ -192,7 +192,7 @@ class LinearizabilityTest {
     }
 
     @Test
-    void correctHistoriesAreAccepted() {
+    void checkerAcceptsLinearizableHistories() {
         for (long seed = 0; seed < HISTORIES; seed++) {
             List<Call> history = new Store(seed, null).run();
             assertEquals(List.of(), Linearizability.violations(history), "seed " + seed);

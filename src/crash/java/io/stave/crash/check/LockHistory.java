@@ -32,7 +32,7 @@ public final class LockHistory {
             long both = Math.min(other.until, until) - Math.max(other.since, since);
             if (!other.by.equals(by) && both > NOTICED_NANOS) {
                 throw new AssertionError(
-                        "a lock has two holders for " + both / 1_000_000 + " ms: " + other.by + " and " + by);
+                        "a lock had two holders for " + both / 1_000_000 + " ms: " + other.by + " and " + by);
             }
             if (other.since < asked && token != 0 && token <= other.token) {
                 throw new AssertionError(by + " has token " + token + ", after " + other.by + " had " + other.token);

@@ -41,10 +41,10 @@ public final class RateLimitHistory {
         }
         long used = turn == 0 ? LIMIT : turn;
         if (used > asked) {
-            throw new AssertionError(asked + " requests at most have taken " + used + " turns");
+            throw new AssertionError(asked + " requests or fewer consumed " + used + " permits");
         }
         if (turn != 0 && (turn > LIMIT || turn <= before || !granted.add(turn))) {
-            throw new AssertionError(KeyHistory.LOST + "turn " + turn + " is granted after " + granted);
+            throw new AssertionError(KeyHistory.LOST + "permit " + turn + " was granted after permit " + granted);
         }
         highest = Math.max(highest, used);
     }

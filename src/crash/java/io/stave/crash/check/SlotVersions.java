@@ -35,7 +35,7 @@ public final class SlotVersions {
      */
     public synchronized void wrote(String key, long value, long version, long before) {
         if (version <= before) {
-            throw new AssertionError(key + " was given version " + version + " after version " + before);
+            throw new AssertionError(key + " was assigned version " + version + " after version " + before);
         }
         know(key, value, version);
     }
@@ -48,7 +48,7 @@ public final class SlotVersions {
     public synchronized void read(String key, long value, long version, long before) {
         if (version < before) {
             throw new AssertionError(
-                    KeyHistory.STALE + key + " is shown with version " + version + " after version " + before);
+                    KeyHistory.STALE + key + " was read at version " + version + " after version " + before);
         }
         know(key, value, version);
     }
@@ -61,7 +61,7 @@ public final class SlotVersions {
         Long earlier = value == KeyHistory.ABSENT ? null : versions.putIfAbsent(new Written(key, value), version);
         if (earlier != null && earlier != version) {
             throw new AssertionError(
-                    key + " was given " + value + " twice, as versions " + earlier + " and " + version);
+                    key + " was assigned " + value + " twice, as versions " + earlier + " and " + version);
         }
         ofKeys.merge(key, version, Math::max);
         highest = Math.max(highest, version);

@@ -40,7 +40,7 @@ public final class Verifier {
         try (Stave store = Stave.open(directory, options)) {
             RecoveryReport report = store.recoveryReport();
             check(report.clean() && report.segmentsScanned() == 0, "not clean after a close: " + report.describe());
-            check(report.strayFilesDeleted().isEmpty(), "strays after a close: " + report.describe());
+            check(report.strayFilesDeleted().isEmpty(), "stray files after a close: " + report.describe());
             history.judge(store, "after a clean reopen");
         }
         return found;

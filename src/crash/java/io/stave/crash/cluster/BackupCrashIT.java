@@ -80,7 +80,7 @@ class BackupCrashIT {
 
     @Test
     @Tag("long")
-    void killedBackupIsAbsentAndKilledRestoreCannotBeOpened() throws Exception {
+    void killedBackupOrRestoreLeavesNoUsablePartialResult() throws Exception {
         Scratch scratch = Scratch.create("backup");
         byte[] value = new byte[3 << 20];
         new Random(1).nextBytes(value);

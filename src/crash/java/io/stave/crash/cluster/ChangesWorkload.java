@@ -91,7 +91,7 @@ final class ChangesWorkload implements ClientWorkload {
             written.clear();
             return true;
         } else if (page.status() == 410) {
-            throw new AssertionError("a cursor is refused that is some minutes old");
+            throw new AssertionError("a cursor that is only minutes old was rejected");
         } else if (page.status() != 200) {
             return true;
         }
@@ -101,13 +101,13 @@ final class ChangesWorkload implements ClientWorkload {
             Long before = shown.put(change.group(1), version);
             if (before != null && before > version) {
                 throw new AssertionError("a change of " + change.group(1) + " at version " + version
-                        + " is shown behind that at version " + before);
+                        + " was delivered after the one at version " + before);
             }
             latestShown = Math.max(latestShown, version);
         }
         Matcher next = CURSOR.matcher(page.text());
         if (!next.find()) {
-            throw new AssertionError("there is no cursor in " + page.text());
+            throw new AssertionError("no cursor in " + page.text());
         }
         cursor = next.group(1);
         if (page.text().contains("\"more\":false")) {
@@ -119,8 +119,8 @@ final class ChangesWorkload implements ClientWorkload {
     /** A slot's versions are delivered in order, so all those before the latest must have been seen. */
     private void requireShown(String key, Written write) {
         if (write.by <= latestShown && shown.getOrDefault(key, 0L) < write.least) {
-            throw new AssertionError(KeyHistory.LOST + "a change of " + key + " from version " + write.least
-                    + " on is not shown, though one at version " + latestShown + " is");
+            throw new AssertionError(KeyHistory.LOST + "a change of " + key + " at or after version " + write.least
+                    + " was not delivered, although one at version " + latestShown + " was");
         }
     }
 }

@@ -144,7 +144,7 @@ final class ClusterBackup {
             backup.cancel(true);
             return false;
         } catch (ExecutionException e) {
-            throw new AssertionError("a backup has neither succeeded nor been refused", e);
+            throw new AssertionError("a backup neither succeeded nor was rejected", e);
         }
     }
 
@@ -166,7 +166,7 @@ final class ClusterBackup {
         List<String> missing =
                 keys.stream().filter(key -> backup.apply(key) == null).sorted().toList();
         if (!missing.isEmpty()) {
-            throw new AssertionError("a backup lacks what was acknowledged before it began: " + missing);
+            throw new AssertionError("a backup lacks writes that were acknowledged before it began: " + missing);
         }
     }
 
@@ -186,7 +186,7 @@ final class ClusterBackup {
         Long one = number(backup.apply(halves.get(0)), true);
         Long other = number(backup.apply(halves.get(1)), true);
         if (one == null || !one.equals(other)) {
-            throw new AssertionError("the backup has half of a transaction: " + one + " and " + other);
+            throw new AssertionError("the backup contains a partial transaction: " + one + " and " + other);
         }
         return one;
     }

@@ -45,7 +45,7 @@ final class ClusterChecker {
         return text.append(clients.writes)
                 .append(" writes acknowledged, ")
                 .append(clients.unanswered)
-                .append(" without an answer, ")
+                .append(" without a response, ")
                 .append(clients.reads)
                 .append(" reads; ")
                 .append(lost)
@@ -53,7 +53,7 @@ final class ClusterChecker {
                 .append(stale)
                 .append(" stale, ")
                 .append(violations.size() - lost - stale)
-                .append(" otherwise wrong; at most ")
+                .append(" other violations; at most ")
                 .append(longestSilence / 1_000_000)
                 .append(" ms until a healed node has read all keys")
                 .toString();

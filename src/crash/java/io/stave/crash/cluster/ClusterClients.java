@@ -277,7 +277,7 @@ final class ClusterClients implements AutoCloseable {
         if (answer.isCrossSlot()) {
             divided = Math.min(divided, System.nanoTime());
         } else if (answer.status() == 200 && divided != KeyHistory.NEVER && start - divided > SPREAD_NANOS) {
-            throw new AssertionError("keys of two slots were written together, though there are several shards");
+            throw new AssertionError("a cross-slot write succeeded although there are several shards");
         }
     }
 
@@ -375,7 +375,7 @@ final class ClusterClients implements AutoCloseable {
 
     /** Does the final reads on a node, retrying until it responds. */
     void readAll(int node, List<KeyHistory> keys) throws InterruptedException {
-        KeyReader reader = new KeyReader(this, "after all, node " + node, true);
+        KeyReader reader = new KeyReader(this, "final read, node " + node, true);
         int found = 0;
         boolean plainToo = false;
         long deadline = System.nanoTime() + TestCluster.TIMEOUT.toNanos();
@@ -395,14 +395,14 @@ final class ClusterClients implements AutoCloseable {
                     plainToo = true;
                 }
             } catch (AssertionError e) { // a finding, but the run continues
-                complain("after all, node " + node + ": " + e.getMessage());
+                complain("final read, node " + node + ": " + e.getMessage());
                 plainToo = found == keys.size();
                 found = Math.min(found + 1, keys.size());
             } catch (IOException e) {
                 why = e.toString(); // retry
             }
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("node " + node + " does not answer: " + why);
+                throw new AssertionError("node " + node + " does not respond: " + why);
             }
             TimeUnit.MILLISECONDS.sleep(10);
         }

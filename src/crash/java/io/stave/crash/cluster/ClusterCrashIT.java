@@ -76,7 +76,7 @@ class ClusterCrashIT {
     @Tag("long")
     @ParameterizedTest
     @MethodSource("bugs")
-    void injectedBugIsDetected(String bug, String faults) throws Exception {
+    void clusterCheckerDetectsInjectedBug(String bug, String faults) throws Exception {
         assertNotEquals("", run(true, "faults=" + faults, "rules=" + bug));
     }
 
@@ -84,7 +84,7 @@ class ClusterCrashIT {
     private String run(boolean isWanted, String... settings) throws Exception {
         String obstacle = Scenarios.obstacle();
         if (obstacle != null) {
-            System.out.println("SKIPPED: partitions, power cuts and full disks, for " + obstacle);
+            System.out.println("SKIPPED: partitions, power cuts and full disks, because " + obstacle);
         }
         List<String> all = new ArrayList<>(List.of("seed=" + seed));
         all.addAll(List.of(settings));

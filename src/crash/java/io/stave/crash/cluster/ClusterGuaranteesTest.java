@@ -59,7 +59,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void versionsIncreaseWithinASlotAndIdentifyOneValue() {
+    void checkerRejectsDecreasingOrReusedVersionsInASlot() {
         SlotVersions versions = new SlotVersions();
         versions.wrote("a", 1, 10, 0);
         versions.wrote("b", 2, 11, versions.highest());
@@ -73,7 +73,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void eachRateLimitPermitIsGrantedOnce() {
+    void checkerRejectsRateLimitPermitGrantedTwice() {
         RateLimitHistory allowance = new RateLimitHistory();
         long first = allowance.ask();
         allowance.answered(2, allowance.ask()); // the two were concurrent
@@ -87,7 +87,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void lockHasOneHolderAtATime() {
+    void checkerRejectsOverlappingLockHolders() {
         LockHistory lock = new LockHistory();
         lock.taken("first", 0, seconds(1), seconds(3), 10);
         breaks(() -> lock.taken("second", seconds(2), seconds(2.5), seconds(4.5), 11));
@@ -101,7 +101,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void keysExpireOnTime() {
+    void checkerRejectsKeysThatExpireEarlyOrLate() {
         ExpiringKey key = new ExpiringKey("key", 0, seconds(1));
         breaks(() -> new ExpiringKey("early", 0, seconds(1)).seen(false, seconds(0.4), seconds(0.45)));
         for (int millis = 40; millis <= 1_240; millis += 50) {
@@ -110,13 +110,13 @@ class ClusterGuaranteesTest {
         breaks(() -> key.seen(true, seconds(1.3), seconds(1.31)));
         ExpiringKey other = new ExpiringKey("other", 0, seconds(1));
         assertTrue(other.seen(true, seconds(1.2), seconds(1.21)));
-        assertTrue(other.seen(true, seconds(2), seconds(2.01)), "nobody may have led meanwhile");
+        assertTrue(other.seen(true, seconds(2), seconds(2.01)), "the shard may have had no leader meanwhile");
         assertTrue(other.seen(false, seconds(2.1), seconds(2.11)));
         breaks(() -> other.seen(true, seconds(2.12), seconds(2.13)));
     }
 
     @Test
-    void plainWritesAreAppliedOrHandedOff() {
+    void responseToWriteAtLevelOneDeterminesExpectedKeyState() {
         assertEquals(Fate.THERE, PlainWrites.fate(OK, false));
         assertEquals(Fate.ABSENT, PlainWrites.fate(OK, true));
         assertEquals(Fate.ABSENT, PlainWrites.fate(error("UNAVAILABLE"), false));
@@ -129,7 +129,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void missingHandOffIsExcusedOnlyByItsOwnRejection() {
+    void checkerAcceptsLostHandOffOnlyIfItsKeyIsListedAsRejected() {
         Map<String, Fate> told = Map.of("put", Fate.SOON_THERE, "delete", Fate.SOON_ABSENT);
         Set<String> unchanged = Set.of("delete");
         assertEquals(Map.of(), PlainWrites.wrong(told, Set.of("put"), refused()));
@@ -147,7 +147,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void listPagesHaveEachKeyOnceAndInOrder() {
+    void checkerRejectsUnorderedOrDuplicateKeysInListPages() {
         NavigableSet<String> found = new TreeSet<>();
         PlainWrites.addPage(text("[{\"key\":\"a\"},{\"key\":\"c\"}]"), found);
         PlainWrites.addPage(text("[{\"key\":\"d\"}]"), found);
@@ -157,7 +157,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void replicaIsVerifiedOnlyIfAnotherHasTheSameData() {
+    void replicaCountsAsVerifiedOnlyIfAnotherHasTheSameDigest() {
         assertEquals(Set.of(0, 1, 2), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "8 aa")));
         assertEquals(Set.of(0, 1), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "6 bb")));
         assertEquals(Set.of(), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "8 bb", 2, "9 cc")));
@@ -165,7 +165,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void backupHasAcknowledgedWritesAndWholeTransactions() {
+    void checkerRejectsBackupWithMissingWriteOrPartialTransaction() {
         assertEquals(List.of(), violationsOfBackup("1", "1"));
         assertEquals(List.of(), violationsOfBackup("2", "2"));
         assertFalse(violationsOfBackup("0", "0").isEmpty());
@@ -177,7 +177,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void expiredKeysAreAbsentFromLaterListings() {
+    void checkerRejectsExpiredKeyInALaterListing() {
         ExpiringKey.requireGone(Set.of("gone"), Set.of("alive"));
         breaks(() -> ExpiringKey.requireGone(Set.of("gone"), Set.of("alive", "gone")));
     }
@@ -198,7 +198,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void retriedRequestsGetTheSameResponse() {
+    void checkerRejectsDifferentResponseToARetriedRequest() {
         Request request = Request.http("PUT", "key", "value", "Idempotency-Key: 1");
         RepeatedRequests.judge(request, version(5), version(5), false);
         RepeatedRequests.judge(request, version(5), error("IDEMPOTENCY_KEY_REUSED"), true);
@@ -208,7 +208,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void pipelineExecutesInOrder() {
+    void checkerRejectsPipelineExecutedOutOfOrder() {
         Answer nothing = new Answer(404, null);
         Pipeline.judge(List.of(OK, text("1"), OK, text("2"), OK, nothing), "1", "2");
         Pipeline.judge(List.of(OK, text("1"), error("UNAVAILABLE"), text("1"), OK, nothing), "1", "2");
@@ -218,7 +218,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void responsesArriveInTime() {
+    void checkerRejectsLateResponsesUnlessTheNodeWasPaused() {
         ResponseTimeMonitor watch = new ResponseTimeMonitor(0, new InetSocketAddress(0));
         Request request = Request.http("GET", "key", "");
         Request atAll = Request.http("PUT", "key", "", "X-Consistency-Level: all");
@@ -239,7 +239,7 @@ class ClusterGuaranteesTest {
     }
 
     @Test
-    void writeResponsesAreInterpretedStrictly() {
+    void writeResponsesMapToTheCorrectHistoryOperations() {
         Operation replace = new Operation(Kind.REPLACE, 1, 2, 10, KeyHistory.NEVER, "client", false);
         Operation change = new Operation(Kind.CHANGE, 0, 2, 10, KeyHistory.NEVER, "client", false);
         Operation write = new Operation(Kind.WRITE, 0, 2, 10, KeyHistory.NEVER, "client", false);
@@ -257,7 +257,7 @@ class ClusterGuaranteesTest {
 
     /** The errors that the clients tolerate must be exactly those in the documentation's tables. */
     @Test
-    void knownErrorsMatchTheDocumentation() throws IOException {
+    void toleratedErrorCodesMatchTheDocumentation() throws IOException {
         String http = Files.readString(Path.of("docs/SERVER.md"));
         KnownErrors.HTTP.forEach((status, codes) -> codes.forEach(code -> assertTrue(
                 http.lines().anyMatch(line -> line.startsWith("| " + status + " |") && line.contains("`" + code + "`")),

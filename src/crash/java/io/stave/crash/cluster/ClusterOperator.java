@@ -79,7 +79,7 @@ final class ClusterOperator {
             client.members().forEach(member -> lines.add(member.toString()));
             client.shards().forEach(shard -> lines.add(shard.toString()));
         } catch (IOException | ServiceException e) {
-            lines.add("the cluster does not say how it is: " + e.getMessage());
+            lines.add("the cluster status is unavailable: " + e.getMessage());
         }
         return String.join("\n", lines) + "\n";
     }
@@ -181,7 +181,7 @@ final class ClusterOperator {
     void remove(int which) throws InterruptedException {
         String name = cluster.name(which);
         cluster.did(NodeEvent.REMOVE);
-        await("that node " + which + " is removed", () -> {
+        await("node " + which + " to be removed", () -> {
             try (ClusterClient client = cluster.client(which)) {
                 return client.hasLeft(name) || client.remove(name);
             }
@@ -197,7 +197,7 @@ final class ClusterOperator {
 
     /** Waits until the cluster has removed a node. */
     private void awaitLeft(int which) throws InterruptedException {
-        await("that node " + which + " leaves", () -> {
+        await("node " + which + " to leave", () -> {
             try (ClusterClient client = cluster.client(which)) {
                 return client.hasLeft(cluster.name(which));
             }
@@ -220,7 +220,7 @@ final class ClusterOperator {
         if (last != null) {
             last.terminate();
         }
-        await("the end of node " + which, () -> last == null || !last.isAlive());
+        await("node " + which + " to exit", () -> last == null || !last.isAlive());
         join(which, "");
     }
 
@@ -236,7 +236,7 @@ final class ClusterOperator {
 
     /** Recovers the cluster from a single surviving node. */
     void recover(int which) throws InterruptedException {
-        await("that node " + which + " goes on alone", () -> {
+        await("node " + which + " to recover alone", () -> {
             if (!cluster.node(which).isAlive() && !cluster.node(which).isLost) {
                 cluster.start(which);
             }
@@ -300,7 +300,7 @@ final class ClusterOperator {
                 throw new AssertionError(what, e);
             }
             if (cluster.isOverdue(start)) {
-                throw new AssertionError("in vain waited for " + what + why + "\n" + sees() + cluster.output());
+                throw new AssertionError("timed out waiting for " + what + why + "\n" + sees() + cluster.output());
             }
             TimeUnit.MILLISECONDS.sleep(100);
         }

@@ -94,12 +94,12 @@ public final class ClusterScenario {
                 cluster.awaitWrite();
                 if (steady > 0) {
                     clients.slowDown();
-                    System.out.printf("%.0f requests a second%n", load.begin(steady, WARM_UP_SECONDS));
+                    System.out.printf("%.0f requests per second%n", load.begin(steady, WARM_UP_SECONDS));
                 }
                 spoil(cluster, clients, load, judge, chosen(isolated));
                 if (steady > 0) {
                     System.out.print(load.report());
-                    System.out.printf("%.0f requests a second at most%n", load.most(WARM_UP_SECONDS));
+                    System.out.printf("%.0f requests per second at most%n", load.most(WARM_UP_SECONDS));
                 }
                 load.close();
                 clients.close();
@@ -114,7 +114,7 @@ public final class ClusterScenario {
             }
             report(cluster, judge);
             if (rules.startsWith("bug") && !cluster.fired(rules)) {
-                throw new AssertionError("the rule has not struck: " + rules);
+                throw new AssertionError("the rule never fired: " + rules);
             }
             return judge.isContent() ? 0 : VIOLATION_EXIT_CODE;
         }
@@ -130,7 +130,7 @@ public final class ClusterScenario {
                                 .map(ClusterFault::valueOf)
                                 .toList());
         if (!isolated && chosen.removeIf(fault -> fault.needsMachines)) {
-            System.out.println("Without namespaces, which take root, there are left: " + chosen);
+            System.out.println("Without namespaces, which require root, these faults remain: " + chosen);
         }
         return chosen;
     }
@@ -181,7 +181,7 @@ public final class ClusterScenario {
             judge.judge(cluster.members(), clients.turn());
             load.heal();
             System.out.printf(
-                    "write after %5d ms, healed after %5d ms, judged in %4d ms%n",
+                    "write after %5d ms, healed after %5d ms, checked in %4d ms%n",
                     gap / 1_000_000, (healed - start) / 1_000_000, (System.nanoTime() - healed) / 1_000_000);
             load.awaitMinute(start);
             if ((i + 1) % FAULTS_BETWEEN_REPORTS == 0) {

@@ -59,13 +59,13 @@ final class ExpiringKey {
         }
         answered = end;
         if (!isThere && end < earliest) {
-            throw new AssertionError(key + " has expired " + (earliest - end) / 1_000_000 + " ms too early, or more");
+            throw new AssertionError(key + " expired at least " + (earliest - end) / 1_000_000 + " ms too early");
         }
         if (isThere && gone > 0) {
-            throw new AssertionError(key + " is back after its end");
+            throw new AssertionError(key + " reappeared after it expired");
         }
         if (isThere && start > latest) {
-            throw new AssertionError(key + " is there " + (start - latest) / 1_000_000 + " ms after its end, or more");
+            throw new AssertionError(key + " still exists at least " + (start - latest) / 1_000_000 + " ms after its expiry");
         }
         gone += isThere ? 0 : 1;
         return gone < READS_AFTER_EXPIRY;
@@ -75,7 +75,7 @@ final class ExpiringKey {
     static void requireGone(Set<String> expired, Set<String> listed) {
         List<String> back = listed.stream().filter(expired::contains).toList();
         if (!back.isEmpty()) {
-            throw new AssertionError(back + " are back after their end");
+            throw new AssertionError(back + " reappeared after they expired");
         }
     }
 

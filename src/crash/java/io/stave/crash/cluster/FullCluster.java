@@ -85,7 +85,7 @@ public final class FullCluster {
         while (!isTaken(new Put(key(0), new byte[VALUE_BYTES]))) {
             Thread.onSpinWait();
         }
-        System.out.println("Full disks of a cluster: " + written + " keys put, deleted, and space again; " + left
+        System.out.println("Full disks of a cluster: " + written + " keys put and deleted, and writes resumed; " + left
                 + " bytes were left");
     }
 

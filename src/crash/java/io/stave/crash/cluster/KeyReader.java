@@ -70,7 +70,7 @@ final class KeyReader {
         long value = both.elements().get(0).number();
         long other = both.elements().get(1).number();
         if (value != other) {
-            throw new AssertionError("half of a transaction is there: " + value + " and " + other);
+            throw new AssertionError("read a partial transaction: " + value + " and " + other);
         }
         add(history, Kind.READ, 0, value, start, node);
         return new Found(value, 0);
@@ -161,7 +161,7 @@ final class KeyReader {
             }
         }
         if (!names.equals(names.stream().distinct().sorted().toList())) {
-            throw new AssertionError("a list is not in order: " + names);
+            throw new AssertionError("a listing is not sorted: " + names);
         }
         for (KeyHistory history : histories) {
             boolean isThere = names.contains(history.key());

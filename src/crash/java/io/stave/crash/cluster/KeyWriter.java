@@ -78,7 +78,7 @@ final class KeyWriter {
             // A write that requires the key found it absent.
             Kind found = begun.kind() == Kind.CHANGE ? Kind.READ : Kind.MISMATCH;
             if (begun.kind() != Kind.CHANGE && begun.kind() != Kind.REPLACE) {
-                throw new AssertionError("a write without a condition was answered with " + answer);
+                throw new AssertionError("unexpected response to an unconditional write: " + answer);
             }
             return new Operation(found, begun.expected(), 0, begun.start(), now, begun.by(), false);
         } else if (!answer.isDone()) {

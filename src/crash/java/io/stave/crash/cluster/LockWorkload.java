@@ -151,7 +151,7 @@ final class LockWorkload implements ClientWorkload {
     private void requireHeld(Answer answer, Held now) {
         long left = now.until - System.nanoTime();
         if ((answer.isUnmet() || answer.isNothing()) && left > LockHistory.NOTICED_NANOS) {
-            throw new AssertionError(now.by + " has lost " + key + " " + left / 1_000_000 + " ms too early, or more");
+            throw new AssertionError(now.by + " lost " + key + " at least " + left / 1_000_000 + " ms too early");
         }
     }
 }

@@ -42,7 +42,7 @@ class NemesisCampaign {
     @BeforeAll
     static void needMachines() throws Exception {
         String obstacle = Scenarios.obstacle();
-        assumeTrue(obstacle == null, () -> "SKIPPED: a cluster to which everything happens, for " + obstacle);
+        assumeTrue(obstacle == null, () -> "SKIPPED: cluster fault injection, because " + obstacle);
     }
 
     @Test
@@ -50,7 +50,7 @@ class NemesisCampaign {
         String given = System.getProperty("stave.crash.schedule");
         String found = given != null ? play(given) : run(NemesisScenario.class, false, minutes, firstRelease());
         if (!found.isEmpty()) {
-            throw new AssertionError("wrong, after this or a part of it: " + shorten(Schedule.foundIn(found)));
+            throw new AssertionError("violation found; shrunk schedule: " + shorten(Schedule.foundIn(found)));
         }
     }
 
@@ -78,13 +78,13 @@ class NemesisCampaign {
 
     @ParameterizedTest
     @MethodSource("procedures")
-    void eachStepOfEachProcedureMayBeInterrupted(String procedures) throws Exception {
+    void eachReconfigurationStepSurvivesAFault(String procedures) throws Exception {
         assertEquals("", run(ProcedureScenario.class, false, minutes, procedures.split(" ")));
     }
 
     @Test
-    void eachStepOfAnUpgradeMayBeInterrupted() throws Exception {
-        assumeTrue(release != null, "SKIPPED: upgrades, for -Dstave.crash.release names no jar of an earlier release");
+    void eachUpgradeStepSurvivesAFault() throws Exception {
+        assumeTrue(release != null, "SKIPPED: upgrades, because -Dstave.crash.release names no jar of an earlier release");
         assertEquals("", run(ProcedureScenario.class, false, minutes, "procedures=UPGRADE", "release=" + release));
     }
 
@@ -101,7 +101,7 @@ class NemesisCampaign {
     /** The bugs were chosen without knowledge of the schedules. */
     @ParameterizedTest
     @MethodSource("bugs")
-    void aSeededBugIsFound(String bug, @TempDir Path classes) throws Exception {
+    void aSeededBugIsDetectedByFaultInjection(String bug, @TempDir Path classes) throws Exception {
         SeededBugs.compile(bug, classes);
         boolean isFound = finds(NemesisScenario.class, classes);
         for (Iterator<String> next = procedures().iterator(); !isFound && next.hasNext(); ) {

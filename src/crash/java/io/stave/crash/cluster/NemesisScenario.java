@@ -130,7 +130,7 @@ public final class NemesisScenario {
         int before = backups(cluster);
         while (backups(cluster) == before) {
             if (cluster.isOverdue(begun)) {
-                throw new AssertionError("a cluster in which all is well makes no backup");
+                throw new AssertionError("a healthy cluster failed to complete a backup");
             }
             cluster.backUp(cluster.members().first());
         }

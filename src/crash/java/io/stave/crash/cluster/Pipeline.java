@@ -45,8 +45,8 @@ final class Pipeline implements ClientWorkload {
             List<String> read = List.of(
                     answers.get(1).text(), answers.get(3).text(), answers.get(5).text());
             if (!read.equals(List.of(first, second, ""))) {
-                throw new AssertionError("a pipeline has set " + first + " and " + second + " and deleted it, and read "
-                        + read + " behind each");
+                throw new AssertionError("a pipeline set " + first + " and " + second + " and deleted the key, but read "
+                        + read + " after each step");
             }
         }
     }

@@ -111,7 +111,7 @@ final class PlainWrites {
             handedOff.incrementAndGet();
             Answer found = web.call(Request.http("GET", key, "", ONE));
             if (found.isDone() && found.isNothing() != deletes) {
-                throw new AssertionError("the node that has taken a write of " + key + " does not show it");
+                throw new AssertionError("the node that accepted a write of " + key + " does not return it");
             }
             if (!deletes && handedOff.get() % 2 == 0) {
                 overtake(key, node, elsewhere, lossesBefore);
@@ -162,7 +162,7 @@ final class PlainWrites {
                 checkOvertaken(web, refusals, deadline);
                 return;
             } else if (!wrong.values().stream().allMatch(Fate::mayWait) || System.nanoTime() > deadline) {
-                throw new AssertionError(KeyHistory.LOST + "writes at 'one' are not as was said: " + wrong);
+                throw new AssertionError(KeyHistory.LOST + "writes at 'one' contradict their responses: " + wrong);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         }
@@ -194,7 +194,7 @@ final class PlainWrites {
         Map<String, Boolean> expected = Map.copyOf(overtaken);
         for (Set<String> keys = unlisted(expected, refusals); !keys.isEmpty(); keys = unlisted(expected, refusals)) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError(KeyHistory.LOST + "writes at 'one' came too late and are not listed: " + keys);
+                throw new AssertionError(KeyHistory.LOST + "superseded writes at 'one' are not listed as rejected: " + keys);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         }
@@ -203,7 +203,7 @@ final class PlainWrites {
             if (!found.isDone()) {
                 throw new IOException("refused: " + web.refusal());
             } else if (!found.text().equals(LATER)) {
-                throw new AssertionError(KeyHistory.LOST + "a later write of " + key + " has given way to an earlier");
+                throw new AssertionError(KeyHistory.LOST + "a later write of " + key + " was overwritten by an earlier one");
             }
         }
     }
@@ -226,7 +226,7 @@ final class PlainWrites {
     /** Summarizes how many writes were handed off and how many of them were superseded. */
     @Override
     public String toString() {
-        return handedOff + " writes at 'one' were handed off, and " + listed + " of them came too late";
+        return handedOff + " writes at 'one' were handed off, and " + listed + " of them were superseded";
     }
 
     /** Forgets the keys written before the previous call, which have been checked since. */
@@ -267,7 +267,7 @@ final class PlainWrites {
         while (keys.find()) {
             String key = keys.group(1);
             if (found.ceiling(key) != null) {
-                throw new AssertionError("a list has " + key + " behind " + found.last());
+                throw new AssertionError("a listing has " + key + " after " + found.last());
             }
             found.add(key);
         }

@@ -107,7 +107,7 @@ public final class PodsScenario {
         start(0);
         awaitReady(0);
         token = execute(0, "stave", "token", "create", "shop").strip();
-        RegionScenario.until(TIMEOUT, "the token is good", () -> put(0, "one") == 200);
+        RegionScenario.until(TIMEOUT, "the token is accepted", () -> put(0, "one") == 200);
         stop(0);
 
         manifest = CLUSTER;
@@ -238,7 +238,7 @@ public final class PodsScenario {
         for (int pod : which) {
             Process process = pods.get(pod).process;
             if (!process.waitFor(1, TimeUnit.MINUTES) || process.exitValue() != 0) {
-                throw new AssertionError("stave-" + pod + " has not ended well");
+                throw new AssertionError("stave-" + pod + " did not exit cleanly");
             }
             pods.get(pod).process = null;
         }
@@ -265,7 +265,7 @@ public final class PodsScenario {
                         if (pods.get(pod).process.isAlive()) {
                             return isReady(pod);
                         }
-                        throw new AssertionError("stave-" + pod + " has ended:\n" + Files.readString(output(pod)));
+                        throw new AssertionError("stave-" + pod + " exited:\n" + Files.readString(output(pod)));
                     });
             lead();
         }
@@ -285,7 +285,7 @@ public final class PodsScenario {
 
     private static void require(int expected, int status) {
         if (status != expected) {
-            throw new AssertionError("the answer was " + status);
+            throw new AssertionError("unexpected status " + status);
         }
     }
 
@@ -293,7 +293,7 @@ public final class PodsScenario {
         for (int pod : which) {
             String found = new String(ask(pod, "/kv/key", null).getInputStream().readAllBytes(), UTF_8);
             if (!found.equals(value)) {
-                throw new AssertionError("stave-" + pod + " has '" + found + "' and not '" + value + "'");
+                throw new AssertionError("stave-" + pod + " has '" + found + "' instead of '" + value + "'");
             }
         }
     }

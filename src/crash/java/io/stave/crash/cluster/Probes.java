@@ -167,7 +167,7 @@ final class Probes {
                 .max()
                 .orElseThrow(() -> new AssertionError("a backup has none of the clients' keys"));
         if (put.version() <= highest) {
-            throw new AssertionError("version " + put.version() + " follows a backup that has " + highest);
+            throw new AssertionError("version " + put.version() + " was assigned after restoring a backup with version " + highest);
         }
         return true;
     }
@@ -188,7 +188,7 @@ final class Probes {
             throw e;
         }
         if (answer.status() == 200 && !answer.text().equals(new String(WITNESS_VALUE, StandardCharsets.US_ASCII))) {
-            throw new AssertionError("node " + node + " shows a damaged value: " + answer.text());
+            throw new AssertionError("node " + node + " returned a corrupt value: " + answer.text());
         }
         return answer.status() == 200;
     }

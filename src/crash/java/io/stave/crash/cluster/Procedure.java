@@ -172,7 +172,7 @@ enum Procedure {
                     return;
                 } catch (IOException | ServiceException e) {
                     if (cluster.isOverdue(begun)) {
-                        throw new AssertionError("it can be neither finished nor repeated", e);
+                        throw new AssertionError("the procedure can be neither finished nor retried", e);
                     }
                     TimeUnit.MILLISECONDS.sleep(100);
                 }

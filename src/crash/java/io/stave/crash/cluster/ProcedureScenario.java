@@ -146,7 +146,7 @@ public final class ProcedureScenario {
             Procedure procedure = unknown.isEmpty() ? next() : unknown.getFirst();
             if (!procedure.isPossible(cluster)) {
                 if (isNew) {
-                    throw new IllegalArgumentException(procedure + " cannot be done with such a cluster");
+                    throw new IllegalArgumentException(procedure + " is not possible on this cluster");
                 }
                 return;
             }
@@ -167,7 +167,7 @@ public final class ProcedureScenario {
     private Run begin(TestCluster cluster, Procedure procedure, boolean isFar) throws Exception {
         Run run = procedure.begin(cluster, random);
         if (isFar) {
-            System.out.println(procedure + " among nodes that are far from each other");
+            System.out.println(procedure + " with high latency between nodes");
             for (int node = 0; node < TestCluster.MAX_NODES; node++) {
                 cluster.turnOn(node, FaultSwitches.DISTANCE, DISTANCE_MILLIS);
             }
@@ -181,7 +181,7 @@ public final class ProcedureScenario {
         int times = 0;
         do { // Under load, a starting node may consider its peers down and ask for a restart later.
             if (times++ == MAX_OCCURRENCES) {
-                throw new AssertionError("a node has to be helped, though nothing disturbs " + procedure);
+                throw new AssertionError("a node needed operator intervention without any fault during " + procedure);
             }
             cluster.heal();
             Run run = begin(cluster, procedure, true);
@@ -281,7 +281,7 @@ public final class ProcedureScenario {
         }
         cluster.steps.release();
         if (struck == NO_NODE) {
-            System.out.println(procedure + " did not come to " + due);
+            System.out.println(procedure + " did not reach " + due);
             for (String step : due.keySet()) {
                 cases.stream()
                         .filter(one -> one.procedure == procedure && one.step.equals(step))
@@ -324,7 +324,7 @@ public final class ProcedureScenario {
             waited = System.nanoTime() - start;
             System.out.printf(", served after %5d ms", waited / 1_000_000);
             if (waited > MAX_OUTAGE_NANOS) {
-                throw new AssertionError("some node did not serve for " + waited / 1_000_000 + " ms");
+                throw new AssertionError("a node was unavailable for " + waited / 1_000_000 + " ms");
             }
         }
         if (!hasMajority || random.nextBoolean()) {

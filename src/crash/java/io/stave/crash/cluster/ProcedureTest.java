@@ -16,7 +16,7 @@ class ProcedureTest {
     private static final Set<String> OTHERS = Set.of("status", "handoffs", "primary", "tour");
 
     @Test
-    void everyMutatingClusterCommandHasAProcedure() {
+    void everyMutatingClusterCommandHasAnInterruptionTest() {
         Set<String> expected = new TreeSet<>();
         for (Class<?> command :
                 ClusterCommand.class.getAnnotation(Command.class).subcommands()) {

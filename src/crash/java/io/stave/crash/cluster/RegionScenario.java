@@ -97,7 +97,7 @@ public final class RegionScenario {
         long start = System.nanoTime();
         while (!condition.call()) {
             if (System.nanoTime() - start > patience.toNanos()) {
-                throw new AssertionError("it never came about: " + what);
+                throw new AssertionError("timed out waiting until " + what);
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
@@ -222,7 +222,7 @@ public final class RegionScenario {
         arguments.addAll(List.of("--data", data(node).toString()));
         try (Jvm command = Jvm.start(network.enter(node), Main.class, List.of(), arguments)) {
             int exit = command.join(TIMEOUT);
-            System.out.println(String.join(" ", arguments) + " ends with " + exit + ":\n" + command.output());
+            System.out.println(String.join(" ", arguments) + " exited with " + exit + ":\n" + command.output());
             return command.output();
         }
     }
@@ -249,7 +249,7 @@ public final class RegionScenario {
             }
             return true;
         } catch (IOException e) {
-            System.out.println("SKIPPED: a delay between the regions, for " + e.getMessage());
+            System.out.println("SKIPPED: a delay between the regions, because " + e.getMessage());
             return false;
         }
     }
@@ -263,13 +263,13 @@ public final class RegionScenario {
             nodes.add(start(node));
             until("node " + node + " is ready", () -> isReady(started));
         }
-        until("those in us vote", () -> votes(0, US, NODES));
-        check(put(0, "first") < put(3, "first"), "versions grow");
+        until("the nodes in us are voters", () -> votes(0, US, NODES));
+        check(put(0, "first") < put(3, "first"), "versions increase");
         String unusedStatus = stave(3, "status");
         long atOne = measure(3, "one");
         long atQuorum = measure(3, "quorum");
         System.out.println("a read in eu takes " + atOne + " us at 'one', and " + atQuorum + " at 'quorum'");
-        check(!isFar || atQuorum > DELAY_MILLIS * 1_000 && atOne < DELAY_MILLIS * 1_000, "'one' saves the way");
+        check(!isFar || atQuorum > DELAY_MILLIS * 1_000 && atOne < DELAY_MILLIS * 1_000, "a read at 'one' avoids the cross-region round trip");
 
         List<Thread> clients =
                 US.stream().map(node -> new Thread(() -> write(node))).toList();
@@ -284,7 +284,7 @@ public final class RegionScenario {
         }
         // Each change takes one term. An extra election, after the machine stalls, may leave a write unanswered.
         boolean isAnswered = failed.get() == 0;
-        until("each write was answered", () -> isAnswered || term() > term + 2);
+        until("each write has a response", () -> isAnswered || term() > term + 2);
         Set<Integer> arrived = Set.copyOf(written.keySet());
         until("a write reaches all nodes", this::reachesAll);
         for (int far : EU) {
@@ -295,7 +295,7 @@ public final class RegionScenario {
         }
         long cut = System.nanoTime();
         int before = written.size();
-        until("us goes on alone", () -> written.size() > before + 500);
+        until("us continues alone", () -> written.size() > before + 500);
         over = true;
         for (Thread client : clients) {
             client.join();
@@ -308,15 +308,15 @@ public final class RegionScenario {
 
     private static void check(boolean holds, String what) {
         if (!holds) {
-            throw new AssertionError("not so: " + what);
+            throw new AssertionError("check failed: " + what);
         }
     }
 
     private void goOn(long cut, Set<Integer> arrived) throws Exception {
-        until("eu knows that nobody leads", () -> stave(3, "recover").contains("Nothing was done"));
-        until("eu goes on", () -> stave(3, "recover", "--confirm").contains("The cluster has recovered"));
-        until("those in eu vote", () -> votes(4, EU, EU.size()));
-        check(put(4, "after") > highest, "versions are higher than all that us has given");
+        until("eu reports that there is no leader", () -> stave(3, "recover").contains("Nothing was done"));
+        until("eu has recovered", () -> stave(3, "recover", "--confirm").contains("The cluster has recovered"));
+        until("the nodes in eu are voters", () -> votes(4, EU, EU.size()));
+        check(put(4, "after") > highest, "new versions exceed all those assigned in us");
         try (ServerConnection connection = connect(4)) {
             int lost = 0;
             long last = 0;
@@ -324,20 +324,20 @@ public final class RegionScenario {
                 Answer found = connection.call(connection.get("key" + one.getKey()));
                 long earlier = (cut - one.getValue()) / 1_000_000;
                 if (found.isNothing()) {
-                    check(!arrived.contains(one.getKey()), "what had arrived is there");
+                    check(!arrived.contains(one.getKey()), "replicated writes are present");
                     lost++;
                     last = Math.max(last, earlier);
                 }
             }
             System.out.println(lost + " of " + written.size() + " writes are lost, the first of them acknowledged "
                     + last + " ms before the cut");
-            check(lost > 0, "what was written behind the cut is lost");
+            check(lost > 0, "writes made after the partition are lost");
         }
     }
 
     /** The nodes in "us" kept running, and one of them is still their leader. */
     private void comeBack() throws Exception {
-        until("us cannot know yet", () -> isReady(0));
+        until("us is ready, unaware of the recovery", () -> isReady(0));
         for (int node = 0; node < NODES; node++) {
             network.heal(node);
         }
@@ -346,16 +346,16 @@ public final class RegionScenario {
                     "node " + node + " stays out",
                     () -> ask(node, "GET /kv/first").status() == 503);
             Jvm process = nodes.get(node);
-            until("it says why", () -> process.output().contains("the cluster was recovered without this node"));
+            until("the node logs the reason", () -> process.output().contains("the cluster was recovered without this node"));
         }
         try (ServerConnection connection = connect(3)) {
-            check(connection.call(connection.get("after")).isDone(), "eu has what it had");
+            check(connection.call(connection.get("after")).isDone(), "eu has kept its data");
         }
         long unused = put(3, "later");
         nodes.get(0).close();
         Scratch.deleteAll(data(0));
         nodes.set(0, start(0));
         until("node 0 is back", () -> isReady(0) && votes(3, EU, EU.size() + 1));
-        check(ask(0, "GET /kv/later").value() != null, "it has what was written meanwhile");
+        check(ask(0, "GET /kv/later").value() != null, "the rejoined node has the writes that it missed");
     }
 }

@@ -62,8 +62,8 @@ final class RepeatedRequests implements ClientWorkload {
                 ? now.status() == 422
                 : now.status() == first.status() && (first.status() != 200 || now.version() == first.version());
         if (!isRight) {
-            throw new AssertionError("a request was answered with " + first + ", version " + first.version()
-                    + ", and " + (other ? "with other content" : "again") + " with " + now + ", version "
+            throw new AssertionError("a request got " + first + ", version " + first.version()
+                    + ", and " + (other ? "with different content" : "when repeated") + " got " + now + ", version "
                     + now.version() + ": " + request.before().strip());
         }
     }

@@ -43,7 +43,7 @@ final class ReplicaComparison {
                 int unused = cluster.node(node).process.kill();
             }
             Map<Integer, Map<Integer, String>> digests = digests(cluster, left);
-            System.out.println("The data after all, by shard and node: " + digests);
+            System.out.println("Final digests, by shard and node: " + digests);
             for (int shard : digests.keySet()) {
                 equal(shard, digests.get(shard)).forEach(node -> compared.add(new ReplicaId(shard, node)));
             }
@@ -51,7 +51,7 @@ final class ReplicaComparison {
             if (left.isEmpty()) {
                 return;
             } else if (2 * seconds > TestCluster.TIMEOUT.toSeconds()) {
-                throw new AssertionError("no other replica ever had the data of " + left + ": " + digests);
+                throw new AssertionError("no other replica ever matched " + left + ": " + digests);
             }
             cluster.members().forEach(cluster::upgrade); // The release under test has opened their stores.
             cluster.heal();

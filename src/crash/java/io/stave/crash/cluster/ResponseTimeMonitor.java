@@ -99,8 +99,8 @@ final class ResponseTimeMonitor implements AutoCloseable {
                 : answer != null && answer.isRefused() ? MAX_REJECTION_SECONDS : MAX_RESPONSE_SECONDS;
         long late = end - start - silence(start, end) - TimeUnit.SECONDS.toNanos(limit);
         if (late > TOLERANCE_NANOS) {
-            throw new AssertionError("node " + node + " has answered " + (answer == null ? "nothing" : answer)
-                    + " after " + (end - start) / 1_000_000 + " ms, which may take " + limit + " s");
+            throw new AssertionError("node " + node + " returned " + (answer == null ? "nothing" : answer)
+                    + " after " + (end - start) / 1_000_000 + " ms; the limit is " + limit + " s");
         }
     }
 

@@ -40,7 +40,7 @@ final class ScenarioValues {
     static long value(byte[] bytes) {
         long value = Long.parseLong(new String(bytes, 0, Math.min(MIN_LENGTH, bytes.length), ISO_8859_1));
         if (!Arrays.equals(bytes, bytes(value))) {
-            throw new AssertionError("value " + value + " has other bytes than were written");
+            throw new AssertionError("value " + value + " differs from what was written");
         }
         return value;
     }

@@ -190,7 +190,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
             System.out.printf("  %tT %s %d%n", System.currentTimeMillis(), entry.move, node); // to match the node logs
             entry.move.make(cluster, node, entry.amount);
         }
-        System.out.printf("  %tT all is healed%n", System.currentTimeMillis());
+        System.out.printf("  %tT cluster healed%n", System.currentTimeMillis());
         clients.rest(true);
         cluster.heal(cluster.probes::allShowWitness);
         cluster.probes.awaitService(node -> false);

@@ -23,7 +23,7 @@ class ScheduleTest {
     }
 
     @Test
-    void printedScheduleRoundTrips() {
+    void printedFaultScheduleCanBeParsedBack() {
         SplittableRandom random = new SplittableRandom(1);
         Schedule schedule =
                 Schedule.founding(random).withRound(random, 30, true, false).withRound(random, 30, true, false);

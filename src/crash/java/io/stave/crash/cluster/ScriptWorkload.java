@@ -57,7 +57,7 @@ final class ScriptWorkload implements ClientWorkload {
         } else if (answer.status() == 200) {
             long turn = answer.number();
             if (answer.elements().get(1).number() != turn) {
-                throw new AssertionError("half of a script has taken effect, before turn " + turn + " of " + key);
+                throw new AssertionError("a script was applied only in part, before permit " + turn + " of " + key);
             }
             allowance.answered(turn, before);
             number += turn == 0 ? 1 : 0;

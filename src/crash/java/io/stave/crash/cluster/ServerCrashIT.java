@@ -121,7 +121,7 @@ class ServerCrashIT {
                 long answered = acknowledged[i].getAndSet(found);
                 assertTrue(
                         found == answered || found == answered + 1,
-                        "counter " + i + " was answered to be " + answered + " and is " + found);
+                        "counter " + i + " was acknowledged as " + answered + " but is " + found);
             }
         }
     }

@@ -146,8 +146,8 @@ class ServerLoadCrashIT {
                 known[key] = possible.get(key).stream()
                         .filter(content -> content.explains(found, before, after))
                         .findAny()
-                        .orElseThrow(() -> new AssertionError(name(key) + " should have " + known[key] + " or "
-                                + possible.get(key) + " and has " + found));
+                        .orElseThrow(() -> new AssertionError(name(key) + " should be " + known[key] + " or "
+                                + possible.get(key) + " but is " + found));
             }
             return true;
         }
@@ -205,7 +205,7 @@ class ServerLoadCrashIT {
     }
 
     @Test
-    void keysMatchTheirLastResponses() throws Exception {
+    void keysMatchAcknowledgedWritesUnderLoadAndKills() throws Exception {
         Scratch scratch = Scratch.create("server-load");
         List<Client> clients = new ArrayList<>();
         for (int i = 0; i < CLIENTS; i++) {
@@ -222,7 +222,7 @@ class ServerLoadCrashIT {
     }
 
     @Test
-    void pipelineRepliesMayExceedTheHeap() throws Exception {
+    void pipelineSucceedsEvenIfItsRepliesExceedTheHeap() throws Exception {
         Scratch scratch = Scratch.create("server-pipeline");
         try (Jvm server = start(scratch.resolve("data"));
                 ServerConnection redis =
@@ -263,7 +263,7 @@ class ServerLoadCrashIT {
                 long found = connection.call("GET count").number();
                 assertTrue(
                         found >= counted.get() && found <= counted.get() + unsure.get(),
-                        found + " were counted, " + counted + " answered, and of " + unsure + " nobody knows");
+                        found + " increments found, " + counted + " acknowledged, " + unsure + " with unknown outcome");
                 counted.set(found);
                 unsure.set(0);
             }

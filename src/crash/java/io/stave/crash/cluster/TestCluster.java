@@ -150,7 +150,7 @@ final class TestCluster implements AutoCloseable {
         for (int node : members) {
             while (!isReady(node)) {
                 if (System.nanoTime() > deadline) {
-                    throw new AssertionError("node " + node + " does not get ready\n" + output());
+                    throw new AssertionError("node " + node + " did not become ready\n" + output());
                 }
                 TimeUnit.MILLISECONDS.sleep(50);
             }
@@ -190,7 +190,7 @@ final class TestCluster implements AutoCloseable {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("it does not come about\n" + operator.sees() + output());
+                throw new AssertionError("timed out waiting for a condition\n" + operator.sees() + output());
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
@@ -230,7 +230,7 @@ final class TestCluster implements AutoCloseable {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (clients.writes.get() < enough) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("hardly any write is acknowledged");
+                throw new AssertionError("too few writes were acknowledged");
             }
             TimeUnit.MILLISECONDS.sleep(5);
         }
@@ -319,7 +319,7 @@ final class TestCluster implements AutoCloseable {
             }
             TimeUnit.MILLISECONDS.sleep(20);
         }
-        throw new AssertionError("no node leads, or still node " + former + "\n" + output());
+        throw new AssertionError("no leader other than node " + former + "\n" + output());
     }
 
     void kill(int... which) throws InterruptedException {
@@ -453,7 +453,7 @@ final class TestCluster implements AutoCloseable {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (process.isAlive() && !process.printed(READY)) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("node " + which + " neither starts nor ends\n" + process.output());
+                throw new AssertionError("node " + which + " neither started nor exited\n" + process.output());
             }
             TimeUnit.MILLISECONDS.sleep(20);
         }
@@ -605,7 +605,7 @@ final class TestCluster implements AutoCloseable {
                 wasHelped = true;
             }
         } catch (IOException | InterruptedException e) {
-            throw new AssertionError("node " + which + " cannot be helped", e);
+            throw new AssertionError("node " + which + " cannot be repaired", e);
         }
         startAgain(which);
     }

@@ -126,7 +126,7 @@ final class TestNode {
     void requireNoLoss() throws IOException {
         String now = name();
         if (!lastName.isEmpty() && !now.equals(lastName) && ++renamings > losses.get()) {
-            throw new AssertionError(lastName + " has joined again as " + now + ", though its disk has lost nothing");
+            throw new AssertionError(lastName + " rejoined as " + now + ", although its disk lost nothing");
         }
         lastName = now;
     }
@@ -134,7 +134,7 @@ final class TestNode {
     /** A diverged replica is replaced automatically, which would otherwise hide the divergence. */
     void requireNoDifference() {
         if (!hadBadDisk && hasSaid("differs from the majority", "is not that of the majority")) {
-            throw new AssertionError("a node whose disk is sound has other data than the rest:\n" + process.output());
+            throw new AssertionError("a node with a healthy disk has diverged from its peers:\n" + process.output());
         }
     }
 

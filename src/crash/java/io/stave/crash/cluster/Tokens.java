@@ -88,7 +88,7 @@ final class Tokens {
                         != (token.isGood ? 404 : 401)) {
                     if (cluster.isOverdue(start)) {
                         throw new AssertionError(
-                                "node " + node + (token.isGood ? " refuses " : " takes the deleted ") + named.getKey());
+                                "node " + node + (token.isGood ? " rejects " : " accepts the revoked ") + named.getKey());
                     }
                     TimeUnit.MILLISECONDS.sleep(100);
                 }

@@ -87,7 +87,7 @@ public final class Commands {
         } catch (IOException e) {
             return true;
         }
-        throw new AssertionError("the view can be written to");
+        throw new AssertionError("the read-only mount is writable");
     }
 
     private void run(int seconds, int oneIn) throws Exception {
@@ -113,8 +113,8 @@ public final class Commands {
             Scratch.deleteAll(journals);
         }
         seen.removeAll(segments());
-        System.out.println("Commands beside a writer, " + seconds + " s: " + done + "; " + gone
-                + " asked for what had just gone; " + kills + " kills, " + closes + " closes, " + seen.size()
+        System.out.println("Commands against a live writer, " + seconds + " s: " + done + "; " + gone
+                + " found their target just removed; " + kills + " kills, " + closes + " closes, " + seen.size()
                 + " segments merged away");
     }
 
@@ -135,7 +135,7 @@ public final class Commands {
         writer.await(Run.READY);
         if (random.nextBoolean()) {
             if (writer.kill() != Jvm.KILLED) {
-                throw new AssertionError("ended by itself:\n" + writer.output());
+                throw new AssertionError("the process exited before it was killed:\n" + writer.output());
             }
             kills++;
         } else {
@@ -145,7 +145,7 @@ public final class Commands {
         }
         for (String word : List.of(Run.VIOLATION, Run.ERROR, Run.STOPPED)) {
             if (writer.printed(word)) {
-                throw new AssertionError("commands that read were beside, and:\n" + writer.output());
+                throw new AssertionError("the writer reported errors while read commands ran:\n" + writer.output());
             }
         }
     }
@@ -205,7 +205,7 @@ public final class Commands {
             boolean answered = key ? exit == 1 && said.contains("key not found") : exit == 0;
             boolean absent = perhaps && exit == 1 && GONE.stream().anyMatch(said::contains);
             if (!(answered || absent) || said.contains("this is a bug")) {
-                throw new AssertionError(arguments + " ended with " + exit + ":\n" + said);
+                throw new AssertionError(arguments + " exited with " + exit + ":\n" + said);
             }
             if (answered) {
                 done.merge(String.join(" ", words), 1, Integer::sum);

@@ -20,7 +20,7 @@ class CommandsCrashIT {
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
 
     @Test
-    void readCommandsNeverFailOrWriteWithALiveWriter() throws Exception {
+    void readCommandsSucceedAndWriteNothingWhileAWriterRuns() throws Exception {
         Scratch scratch = Scratch.create("commands");
         try {
             Namespace.run(

@@ -50,7 +50,7 @@ public final class DeviceFailure {
             try {
                 volume.shortRequests();
             } catch (IOException e) {
-                System.out.println("the loop device cannot be told to be honest: " + e.getMessage());
+                System.out.println("cannot limit the loop device's request size: " + e.getMessage());
                 System.exit(Namespace.CANNOT_MOUNT);
             }
             run(arguments[0], Integer.parseInt(arguments[1]), Long.parseLong(arguments[2]), tmpfs, volume);
@@ -76,10 +76,10 @@ public final class DeviceFailure {
             history.absorb(settings.journals(), History.NO_CUT);
             Verifier.verify(settings.store(), settings.options(), history);
         }
-        System.out.println("The kernel refused a force of " + fileSystem + ": " + times + " times; " + history
+        System.out.println("The kernel failed an fsync on " + fileSystem + ": " + times + " times; " + history
                 + "; nothing lost. Seed " + seed);
         if (history.acknowledged() < times) {
-            throw new AssertionError("hardly anything was written");
+            throw new AssertionError("too few writes were acknowledged");
         }
     }
 
@@ -88,7 +88,7 @@ public final class DeviceFailure {
             child.await(Run.killableAfter(settings));
             Thread.sleep(millis);
             if (child.printed(Run.ERROR) || child.printed(Run.STOPPED)) {
-                throw new AssertionError("Trouble before the disk failed:\n" + child.output());
+                throw new AssertionError("Errors before the disk failed:\n" + child.output());
             }
             Volume.crowd(filler);
             child.await(Run.STOPPED);

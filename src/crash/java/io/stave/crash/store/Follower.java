@@ -99,7 +99,7 @@ public final class Follower {
         store.close();
         Run.print(
                 FOLLOWED,
-                refreshes + " refreshes, " + moves + " of them with something new, " + opens + " opens, " + looks.get()
+                refreshes + " refreshes, " + moves + " of them with new data, " + opens + " opens, " + looks.get()
                         + " looks, " + found.get() + " found a value");
         Run.print(Run.CLOSED, "");
     }
@@ -136,7 +136,7 @@ public final class Follower {
                 int key = anyKey(random);
                 Entry entry = store.getEntry(Values.key(key));
                 seen.check(key, entry);
-                check(entry == null || entry.version() <= next, "key " + key + " has " + entry + ", shown is " + next);
+                check(entry == null || entry.version() <= next, "key " + key + " has " + entry + ", but the store's version is " + next);
             }
         }
     }
@@ -241,7 +241,7 @@ public final class Follower {
             System.gc();
             Thread.sleep(100);
         }
-        check(!Files.exists(maps), "segments that were unlinked are mapped still");
+        check(!Files.exists(maps), "unlinked segments are still mapped");
     }
 
     private void takeOrders() {

@@ -127,7 +127,7 @@ public final class FullDisk {
             for (int round = 1; round <= ROUNDS; round++) {
                 int filled = fill();
                 first = round == 1 ? filled : first;
-                check(filled * 3 > first, "round " + round + ": room for " + filled + " keys, at first for " + first);
+                check(filled * 3 > first, "round " + round + ": space for " + filled + " keys, initially for " + first);
                 verify();
                 Files.deleteIfExists(others);
                 if (round == EXTERNALLY_FILLED_ROUND) {
@@ -256,7 +256,7 @@ public final class FullDisk {
 
     /** Simulates another program filling the disk while the store still assumes free space, and then releasing it. */
     private void surprise() throws IOException {
-        check(put(nextKey), "a put into a new store is refused"); // caches the free space
+        check(put(nextKey), "a put into a new store was rejected"); // caches the free space
         Volume.crowd(others);
         int refused = 0;
         while (refused < UNEXPECTED_REJECTIONS) {
@@ -264,7 +264,7 @@ public final class FullDisk {
         }
         verify();
         Files.delete(others);
-        check(put(nextKey), "there is room again, and a put is refused");
+        check(put(nextKey), "a put was rejected although space is available again");
     }
 
     private void merge() {
@@ -299,16 +299,16 @@ public final class FullDisk {
         long refusedSince = 0;
         while (true) {
             try {
-                check(store.delete(Values.key(key), durability()) > 0, "key " + key + " is not there");
+                check(store.delete(Values.key(key), durability()) > 0, "key " + key + " is missing");
                 acknowledged.remove(key);
                 lengths.remove(key);
                 return;
             } catch (StoreFullException e) {
-                check(deleted > 0, "a full disk keeps even the first delete from succeeding: " + e.getMessage());
+                check(deleted > 0, "the first delete failed on a full disk: " + e.getMessage());
                 refusedSince = refusedSince == 0 ? System.nanoTime() : refusedSince;
                 check(
                         System.nanoTime() - refusedSince < TIMEOUT_NANOS,
-                        "after " + deleted + " deletes no merge makes room: " + e.getMessage() + "\n" + files()
+                        "after " + deleted + " deletes, no merge frees space: " + e.getMessage() + "\n" + files()
                                 + store.stats());
                 merge();
             }
@@ -341,7 +341,7 @@ public final class FullDisk {
             Long newest = acknowledged.get(key);
             byte[] value = store.get(Values.key(key));
             if (newest == null) {
-                check(value == null, "key " + key + " was deleted and is back");
+                check(value == null, "key " + key + " was deleted but reappeared");
                 continue;
             }
             check(value != null, "key " + key + " is lost");

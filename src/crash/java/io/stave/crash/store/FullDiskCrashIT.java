@@ -60,7 +60,7 @@ class FullDiskCrashIT {
     /** A leader rejects puts before the disk is so full that the nodes would have to stop. */
     @Tag("long")
     @Test
-    void clusterRefusesPutsInTimeAndResumes() throws Exception {
+    void clusterRejectsPutsBeforeDiskIsFullAndResumesAfterDeletes() throws Exception {
         Scratch scratch = Scratch.create("full-cluster");
         Namespace.run(
                 FullCluster.class,

@@ -47,7 +47,7 @@ class KillCrashIT {
     @Test
     void everyAcknowledgedWriteSurvivesSigkill() throws Exception {
         kill(kills, Durability.SYNC);
-        assertTrue(kills < MANY || killedInOpening > 0, "no kill fell into an opening");
+        assertTrue(kills < MANY || killedInOpening > 0, "no kill occurred during an open");
     }
 
     /** {@link Durability#OS} gives the same guarantee as long as only the process dies. */
@@ -81,7 +81,7 @@ class KillCrashIT {
         System.out.println("SIGKILL, " + durability + ": " + times + " kills, " + killedInOpening
                 + " of them while opening; " + history + "; " + cuts + " tails cut, " + orphans
                 + " stray files; nothing lost. Seed " + seed);
-        assertTrue(history.acknowledged() > times, "hardly anything was written");
+        assertTrue(history.acknowledged() > times, "too few writes were acknowledged");
         scratch.delete();
     }
 
@@ -98,10 +98,10 @@ class KillCrashIT {
                 child.await(Run.killableAfter(settings));
                 Thread.sleep(random.nextInt(MIN_RUN_MILLIS, MAX_RUN_MILLIS));
             }
-            assertEquals(Jvm.KILLED, child.kill(), () -> "ended by itself:\n" + child.output());
+            assertEquals(Jvm.KILLED, child.kill(), () -> "the process exited before it was killed:\n" + child.output());
             killedInOpening += child.printed(Run.READY) ? 0 : 1;
             for (String word : List.of(Run.VIOLATION, Run.ERROR, Run.STOPPED)) {
-                assertTrue(child.lines(word).isEmpty(), () -> "The disk was well, and yet:\n" + child.output());
+                assertTrue(child.lines(word).isEmpty(), () -> "Errors on a healthy disk:\n" + child.output());
             }
         }
     }

@@ -59,7 +59,7 @@ class LargeValueCrashIT {
             }
             assertTrue(found.containsAll(acknowledged), () -> acknowledged + " were acknowledged, found " + found);
             assertTrue(acknowledged.size() < all, "the kill came too late");
-            assertEquals(all - found.size(), sent, "only what is missing is sent");
+            assertEquals(all - found.size(), sent, "only the missing chunks are sent");
             read(store, value);
             assertEquals(1, count(store, ".blob"));
             assertEquals(0, count(store, ".upload"));
@@ -80,9 +80,9 @@ class LargeValueCrashIT {
                     killHalfWay(Action.PUT, store, other, LargeValueWorkload.PART, LargeValueWorkload.PARTS / 2);
             assertEquals(2, count(store, ".blob"), "the kill came too early or too late");
             read(store, value);
-            assertEquals(1, count(store, ".blob"), "the file of the put that was killed is gone");
+            assertEquals(1, count(store, ".blob"), "the killed put's blob file is deleted");
             System.out.println("Put of " + value.length() + " bytes: killed at " + parts.size() + "/"
-                    + LargeValueWorkload.PARTS + " of another one, the old value is whole. Seed " + seed);
+                    + LargeValueWorkload.PARTS + " of an overwrite, the old value is intact. Seed " + seed);
         });
     }
 
@@ -110,7 +110,7 @@ class LargeValueCrashIT {
             throws Exception {
         try (Jvm child = start(deed, store, value)) {
             child.await(patience, () -> child.lines(word).size() >= times, times + " times " + word);
-            assertEquals(Jvm.KILLED, child.kill(), () -> "ended by itself:\n" + child.output());
+            assertEquals(Jvm.KILLED, child.kill(), () -> "the process exited before it was killed:\n" + child.output());
             return child.lines(word);
         }
     }

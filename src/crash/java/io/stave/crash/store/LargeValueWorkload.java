@@ -97,7 +97,7 @@ final class LargeValueWorkload {
             return;
         }
         if (!Arrays.equals(OLD, store.get(KEY))) {
-            Run.print(Run.VIOLATION, "the key does not hold what it held before the upload");
+            Run.print(Run.VIOLATION, "the key's value changed before the upload was committed");
         }
         try (BlobUpload upload = store.resumeUpload(pending.get(0).id())) {
             Run.print(FOUND, upload.chunks().toString());

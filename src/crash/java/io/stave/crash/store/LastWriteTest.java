@@ -57,9 +57,9 @@ class LastWriteTest {
                     TimeUnit.MILLISECONDS.sleep(10);
                     reader.refresh();
                 }
-                assertThrows(StoreLockedException.class, () -> Stave.open(store()), "to read takes nobody's lock");
+                assertThrows(StoreLockedException.class, () -> Stave.open(store()), "a reader does not affect the writer's lock");
                 assertEquals(Jvm.KILLED, writer.kill());
-                assertFalse(reader.refresh(), "there was no more");
+                assertFalse(reader.refresh(), "there are no further writes");
             }
         }
     }
@@ -78,7 +78,7 @@ class LastWriteTest {
     /** Each command runs in its own process. */
     @Tag("long")
     @Test
-    void commandsSeeTheLastWriteOfAKilledWriter() throws Exception {
+    void cliCommandsSeeTheLastWriteOfAKilledWriter() throws Exception {
         readerSeesTheLastWriteOfAKilledWriter("SYNC");
         assertEquals(List.of("3"), run("get", store(), LastWriter.KEY));
         assertTrue(run("scan", store()).toString().contains(LastWriter.KEY));

@@ -52,8 +52,8 @@ class LinearizabilityCrashIT {
                 violations.isEmpty(),
                 () -> "Seed " + seed + ", evidence in " + scratch.path() + ":\n  " + String.join("\n  ", violations));
         System.out.println("Linearizable: " + history.size() + " calls of " + CLIENTS + " clients for " + Client.KEYS
-                + " keys, " + kills + " kills, " + lost + " calls without an answer. Seed " + seed);
-        assertTrue(history.size() > 10L * kills, "hardly anything was called");
+                + " keys, " + kills + " kills, " + lost + " calls without a response. Seed " + seed);
+        assertTrue(history.size() > 10L * kills, "too few calls were made");
         scratch.delete();
     }
 

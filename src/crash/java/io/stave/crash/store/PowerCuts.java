@@ -89,13 +89,13 @@ public final class PowerCuts {
             Scratch.deleteAll(settings.journals());
         }
         System.out.println("Power cut, " + fileSystem + ": " + times + " cuts; " + history + "; " + cuts + " tails of "
-                + bytesCut + " bytes cut, " + dropped + " segments dropped behind them, " + orphans
-                + " stray files; " + refused + " times a force met EIO; nothing lost. Seed " + seed);
+                + bytesCut + " bytes cut, " + dropped + " later segments dropped, " + orphans
+                + " stray files; " + refused + " fsyncs failed with EIO; nothing lost. Seed " + seed);
         if (times >= MANY && refused == 0) {
-            throw new AssertionError("the kernel refused no force");
+            throw new AssertionError("no fsync failed");
         }
         if (history.acknowledged() < times) {
-            throw new AssertionError("hardly anything was written");
+            throw new AssertionError("too few writes were acknowledged");
         }
     }
 
@@ -114,7 +114,7 @@ public final class PowerCuts {
             child.await(Run.killableAfter(settings));
             Thread.sleep(random.nextInt(MIN_RUN_MILLIS, MAX_RUN_MILLIS));
             if (!child.lines(Run.ERROR).isEmpty() || child.printed(Run.STOPPED)) {
-                throw new AssertionError("Trouble before the cut:\n" + child.output());
+                throw new AssertionError("Errors before the power cut:\n" + child.output());
             }
             long cut = volume.cut();
             child.await(Run.ERROR, Run.STOPPED); // no write succeeds any more

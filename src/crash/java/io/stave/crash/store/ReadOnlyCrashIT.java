@@ -61,7 +61,7 @@ class ReadOnlyCrashIT {
             reader.await(Run.CLOSED, Run.VIOLATION);
             assertHealthy(reader);
             assertEquals(List.of(Follower.HOLDS + ' ' + holds), reader.lines(Follower.HOLDS), recovered::describe);
-            System.out.println("Reader beside a writer, " + seconds + " s: " + kills + " kills, " + closes + " closes; "
+            System.out.println("Reader with a live writer, " + seconds + " s: " + kills + " kills, " + closes + " closes; "
                     + reader.lines(Follower.FOLLOWED) + "; " + holds + ". Seed " + seed);
         } catch (AssertionError | RuntimeException e) {
             throw scratch.failed("Seed " + seed, e);
@@ -80,7 +80,7 @@ class ReadOnlyCrashIT {
                 assertHealthy(reader);
             }
             if (random.nextBoolean()) {
-                assertEquals(Jvm.KILLED, writer.kill(), () -> "ended by itself:\n" + writer.output());
+                assertEquals(Jvm.KILLED, writer.kill(), () -> "the process exited before it was killed:\n" + writer.output());
                 kills++;
             } else {
                 writer.send("stop");
@@ -88,7 +88,7 @@ class ReadOnlyCrashIT {
                 closes++;
             }
             for (String word : List.of(Run.VIOLATION, Run.ERROR, Run.STOPPED)) {
-                assertTrue(writer.lines(word).isEmpty(), () -> "A reader beside, and:\n" + writer.output());
+                assertTrue(writer.lines(word).isEmpty(), () -> "The writer reported errors while a reader ran:\n" + writer.output());
             }
         }
     }

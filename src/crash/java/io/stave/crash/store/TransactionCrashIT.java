@@ -25,7 +25,7 @@ class TransactionCrashIT {
     private static final Options OPTIONS = Options.defaults().segmentLength(1 << 14);
 
     @Test
-    void killedTransfersKeepTheTotal(@TempDir Path directory) throws Exception {
+    void bankTransfersPreserveTheTotalAcrossSigkill(@TempDir Path directory) throws Exception {
         try (Stave store = Stave.open(directory, OPTIONS)) {
             new Bank(store, ACCOUNTS).fund();
         }

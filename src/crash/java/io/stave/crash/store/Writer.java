@@ -247,7 +247,7 @@ final class Writer implements Runnable {
         }
         if (!result.applied() || result.count() != lengths.size()) {
             run.violation("writer " + number + ": the batch with count " + c + " ended in " + result
-                    + ", though nobody else writes its keys");
+                    + ", although no other thread writes its keys");
             lengths.keySet().forEach(key -> journal.not(key, c));
             return;
         }
@@ -296,7 +296,7 @@ final class Writer implements Runnable {
         }
         if (version == 0 && length >= 0) {
             run.violation(
-                    "key " + key + ": the write with count " + c + " was refused, though nobody else writes the key");
+                    "key " + key + ": the write with count " + c + " was rejected, although no other thread writes the key");
             journal.not(key, c);
             return;
         }

@@ -20,7 +20,7 @@ class StoreCommandTest {
     private Path directory;
 
     @Test
-    void lockedServerStoreSuggestsOnlineBackup() {
+    void lockErrorForServerStoreSuggestsOnlineBackup() {
         StandaloneService.open(directory, Durability.OS, Map.of()).close();
         RuntimeException refusal = StoreCommand.explainLocked(locked(), directory);
         assertEquals(ExitCode.LOCKED, ((CommandException) refusal).exitCode());

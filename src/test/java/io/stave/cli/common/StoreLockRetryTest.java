@@ -22,7 +22,7 @@ class StoreLockRetryTest {
     }
 
     @Test
-    void waitsForRecentlyAcquiredLock() {
+    void commandWaitsForRecentlyAcquiredStoreLock() {
         Deque<StoreLockedException> refusals =
                 new ArrayDeque<>(List.of(heldBy(null, null), heldBy(OTHER_PID, Instant.now())));
         assertEquals(
@@ -38,7 +38,7 @@ class StoreLockRetryTest {
     }
 
     @Test
-    void doesNotWaitForLongHeldOrOwnLock() {
+    void commandDoesNotWaitForLongHeldOrOwnStoreLock() {
         for (StoreLockedException held : List.of(
                 heldBy(OTHER_PID, Instant.now().minusSeconds(60)),
                 heldBy(ProcessHandle.current().pid(), Instant.now()))) {

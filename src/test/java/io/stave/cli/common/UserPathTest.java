@@ -11,7 +11,7 @@ class UserPathTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "~", "~/stave", "$HOME/stave", "${DATA}"})
-    void misleadingPathIsRejected(String typed) {
+    void emptyPathAndUnexpandedTildeOrVariableAreRejected(String typed) {
         assertThrows(IllegalArgumentException.class, () -> UserPath.of(typed));
     }
 

@@ -36,7 +36,7 @@ class RecoveryPhaseTimerTest {
     }
 
     @Test
-    void timeBeforeFirstProgressCountsForThatPhase() {
+    void timeBeforeFirstProgressReportCountsTowardsItsPhase() {
         RecoveryPhaseTimer phases = new RecoveryPhaseTimer(progress, nanos::get);
         pass(1000); // before the open
         pass(5);

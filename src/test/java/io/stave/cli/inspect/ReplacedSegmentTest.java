@@ -69,16 +69,16 @@ class ReplacedSegmentTest {
         try (Stave open = write()) {
             open.merge();
         }
-        assertTrue(Files.notExists(store.resolve(SegmentNames.segment(SEGMENT))), "the merge has left it there");
+        assertTrue(Files.notExists(store.resolve(SegmentNames.segment(SEGMENT))), "the merge did not remove the segment");
     }
 
     @Test
-    void hintOfReplacedSegmentIsNotReportedMissing() {
+    void hintOfMergedAwaySegmentIsNotReportedMissing() {
         assertReplaced(new Show(terminal, this::replace));
     }
 
     @Test
-    void dumpReportsThatSegmentWasReplaced() {
+    void dumpReportsThatSegmentWasMergedAway() {
         assertReplaced(new Dump(terminal, this::replace));
     }
 
@@ -98,7 +98,7 @@ class ReplacedSegmentTest {
     }
 
     @Test
-    void missingFileIsExcusedOnlyIfSegmentWasReplaced() throws IOException {
+    void missingFileIsCorruptionUnlessSegmentWasMergedAway() throws IOException {
         try (StoreView view = StoreView.open(store)) {
             ListedSegment segment = view.segment(String.valueOf(SEGMENT));
             SegmentFiles.Inspector<HasAnomalies> gone = files -> {

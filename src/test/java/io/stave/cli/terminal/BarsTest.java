@@ -9,7 +9,7 @@ class BarsTest {
     private static final Style GLYPHS = new Style(false, true);
 
     @Test
-    void partsAreProportional() {
+    void barPartsAreProportionalToTheirValues() {
         assertEquals("████░░    ", Bars.parts(40, 20, 100, 10, GLYPHS));
         assertEquals("##########", Bars.parts(100, 0, 100, 10, Style.PLAIN));
         assertEquals("..........", Bars.parts(0, 100, 100, 10, Style.PLAIN));
@@ -18,13 +18,13 @@ class BarsTest {
     }
 
     @Test
-    void singleCellGoesToTheLargerPart() {
+    void oneCellBarShowsTheLargerPart() {
         assertEquals("█    ", Bars.parts(2, 1, 1_000_000, 5, GLYPHS));
         assertEquals("░    ", Bars.parts(1, 2, 1_000_000, 5, GLYPHS));
     }
 
     @Test
-    void smoothBarsCountInEighths() {
+    void smoothBarsUseEighthBlockCharacters() {
         assertEquals("█████     ", Bars.smooth(50, 100, 10, GLYPHS));
         assertEquals("█▌ ", Bars.smooth(50, 100, 3, GLYPHS));
         assertEquals("▏  ", Bars.smooth(1, 1_000_000, 3, GLYPHS));

@@ -48,7 +48,7 @@ class ProgressReporterTest {
     }
 
     @Test
-    void lineNeverWraps() {
+    void progressLineNeverWraps() {
         try (ProgressReporter progress = progress(true)) {
             progress.step("a step with a name that is far longer than any that we would give to a step of our own");
             now.addAndGet(TimeUnit.SECONDS.toNanos(1));

@@ -24,26 +24,26 @@ class TerminalTest {
     }
 
     @Test
-    void noColorDisablesColourUnlessEmpty() {
+    void noColorVariableDisablesColourUnlessEmpty() {
         assertFalse(terminal(Map.of("NO_COLOR", "1"), true, true).outStyle().colour());
         assertFalse(terminal(Map.of("NO_COLOR", "1"), true, true).errStyle().colour());
         assertTrue(terminal(Map.of("NO_COLOR", ""), true, true).outStyle().colour());
     }
 
     @Test
-    void noColorKeepsTheProgressLine() {
+    void noColorVariableDoesNotDisableTheProgressLine() {
         assertTrue(terminal(Map.of("NO_COLOR", "1"), true, true).live());
     }
 
     @Test
-    void dumbTerminalGetsNoColourOrLiveLine() {
+    void dumbTerminalGetsNoColourOrProgressLine() {
         Terminal dumb = terminal(Map.of("TERM", "dumb"), true, true);
         assertFalse(dumb.outStyle().colour());
         assertFalse(dumb.live());
     }
 
     @Test
-    void liveLineRequiresStderrToBeATerminal() {
+    void progressLineRequiresStderrToBeATerminal() {
         assertFalse(terminal(Map.of(), true, false).live());
         assertTrue(terminal(Map.of(), false, true).live());
     }

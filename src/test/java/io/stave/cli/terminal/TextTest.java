@@ -26,7 +26,7 @@ class TextTest {
     }
 
     @Test
-    void shorteningKeepsBothEndsAndTheWidth() {
+    void shortenedTextKeepsBothEndsAndFitsTheWidth() {
         assertEquals("abcdefgh", Text.shorten("abcdefgh", 8, GLYPHS));
         assertEquals("abc…fgh", Text.shorten("abcdefgh", 7, GLYPHS));
         assertEquals("ab…gh", Text.shorten("abcdefgh", 5, GLYPHS));

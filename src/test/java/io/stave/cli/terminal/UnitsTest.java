@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class UnitsTest {
     @Test
-    void bytesHaveABinaryUnit() {
+    void byteCountsAreFormattedWithBinaryUnits() {
         assertEquals("0 B", Units.bytes(0));
         assertEquals("1023 B", Units.bytes(1023));
         assertEquals("1.0 KiB", Units.bytes(1024));
@@ -18,13 +18,13 @@ class UnitsTest {
     }
 
     @Test
-    void bytesNeverShow1024OfAUnit() {
+    void byteCountsRollOverToTheNextUnitAt1024() {
         assertEquals("1.0 MiB", Units.bytes((1 << 20) - 1));
         assertEquals("1.0 GiB", Units.bytes((1L << 30) - 1));
     }
 
     @Test
-    void durationsHaveAboutThreeDigits() {
+    void durationsAreFormattedWithAboutThreeDigits() {
         assertEquals("0.0 ms", Units.duration(Duration.ZERO));
         assertEquals("3.4 ms", Units.duration(Duration.ofNanos(3_412_345)));
         assertEquals("10 ms", Units.duration(Duration.ofNanos(9_960_000)));

@@ -52,13 +52,13 @@ class AckTest {
     }
 
     @Test
-    void logKeepsTheLastWriteOfEachFileAndCountsAll() {
+    void ackLogKeepsLastWritePerFileAndCountsAllWrites() {
         AckLog log = new AckLog(3);
         log.record(new Ack(Ack.Kind.PUT, 0, 1, 7));
         log.record(new Ack(Ack.Kind.PUT, 1, 2, 8));
         log.record(new Ack(Ack.Kind.SKIP, 2, 0, 0));
         assertFalse(log.changed(0));
-        assertTrue(log.changed(2), "nothing can be done to it any more");
+        assertTrue(log.changed(2), "a skipped file gets no further changes");
         log.record(new Ack(Ack.Kind.OVERWRITE, 0, 3, 9));
         log.record(new Ack(Ack.Kind.DELETE, 1, 4, 0));
         assertEquals(new Ack(Ack.Kind.OVERWRITE, 0, 3, 9), log.last(0));

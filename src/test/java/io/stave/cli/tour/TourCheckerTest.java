@@ -63,7 +63,7 @@ class TourCheckerTest {
     }
 
     @Test
-    void exactlyTheInjectedLossesAreFound() {
+    void checkerFindsExactlyTheInjectedLosses() {
         changeAll();
         for (int seed = 0; seed < 50; seed++) {
             Random random = new Random(seed);
@@ -114,7 +114,7 @@ class TourCheckerTest {
     }
 
     @Test
-    void unexpectedOverwriteIsALoss() {
+    void unexpectedOverwriteIsReportedAsLoss() {
         int file = first(Role.OVERWRITE);
         put(null, file, disk.get(name(file)));
         assertLost(
@@ -124,7 +124,7 @@ class TourCheckerTest {
     }
 
     @Test
-    void missingAndResurrectedKeysAreLosses() {
+    void missingAndResurrectedKeysAreReportedAsLosses() {
         int kept = first(Role.KEEP);
         int deleted = first(Role.DELETE);
         Entry entry = store.get(name(deleted));
@@ -168,7 +168,7 @@ class TourCheckerTest {
         store.put(name(overwritten), new Entry(key(overwritten), new byte[77], entry.version()));
         assertEquals(1, verdict().losses().size());
         store.put(name(overwritten), new Entry(key(overwritten), disk.get(name(overwritten)), entry.version()));
-        assertEquals(1, verdict().losses().size(), "no version stands for two values");
+        assertEquals(1, verdict().losses().size(), "a version cannot identify two values");
         store.put(name(overwritten), entry);
         log.markInFlight(deleted);
         Entry other = store.get(name(deleted));
@@ -177,7 +177,7 @@ class TourCheckerTest {
     }
 
     @Test
-    void sourceFileChangedMeanwhileIsNotALoss() {
+    void sourceFileChangedDuringTourIsNotReportedAsLoss() {
         int kept = first(Role.KEEP);
         int overwritten = first(Role.OVERWRITE);
         disk.put(name(kept), new byte[3]);

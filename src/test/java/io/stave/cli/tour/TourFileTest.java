@@ -18,7 +18,7 @@ class TourFileTest {
     Path directory;
 
     @Test
-    void draftDiffersFromFinalContent() {
+    void placeholderValueDiffersFromTheFileContent() {
         assertArrayEquals(new byte[] {-1, 0, 127}, TourFile.draft(new byte[] {0, -1, -128}));
         assertFalse(Arrays.equals(new byte[0], TourFile.draft(new byte[0])));
         assertEquals(Stave.MAX_VALUE_LENGTH, TourFile.draft(new byte[Stave.MAX_VALUE_LENGTH]).length);

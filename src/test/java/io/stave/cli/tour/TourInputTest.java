@@ -58,7 +58,7 @@ class TourInputTest {
         Files.createSymbolicLink(directory.resolve("dangling"), directory.resolve("nowhere"));
         TourInput input = TourInput.of(directory);
         assertEquals(List.of("a/file", "link"), names(input));
-        assertEquals(8, input.bytes(), "the length of what the link leads to");
+        assertEquals(8, input.bytes(), "the length of the link's target");
         assertEquals(
                 List.of(
                         new TourInput.SkippedFile("a/circle", "a link to a directory", false),
@@ -68,7 +68,7 @@ class TourInputTest {
     }
 
     @Test
-    void folderMayItselfBeALink() throws IOException {
+    void inputFolderMayBeASymlink() throws IOException {
         file("a/file", "text");
         Path link = Files.createSymbolicLink(directory.resolve("link"), directory.resolve("a"));
         assertEquals(List.of("file"), names(TourInput.of(link)));
@@ -82,7 +82,7 @@ class TourInputTest {
         Files.setPosixFilePermissions(secret, PosixFilePermissions.fromString("---------"));
         Files.setPosixFilePermissions(closed, PosixFilePermissions.fromString("---------"));
         try {
-            assumeFalse(Files.isReadable(secret), "root may read everything");
+            assumeFalse(Files.isReadable(secret), "root can read any file");
             TourInput input = TourInput.of(directory);
             assertEquals(List.of("a"), names(input));
             assertEquals(

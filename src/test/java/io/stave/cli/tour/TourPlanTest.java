@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class TourPlanTest {
     @Test
-    void halfIsOverwrittenAndATenthDeleted() {
+    void planOverwritesHalfOfTheFilesAndDeletesATenth() {
         TourPlan plan = plan(200);
         assertEquals(100, plan.count(Role.OVERWRITE));
         assertEquals(20, plan.count(Role.DELETE));
@@ -34,7 +34,7 @@ class TourPlanTest {
     }
 
     @Test
-    void everyFileThatIsNotKeptIsChangedOnce() {
+    void planOverwritesOrDeletesEachSelectedFileOnce() {
         TourPlan plan = plan(137);
         List<Integer> expected = IntStream.range(0, 137)
                 .filter(file -> plan.roles().get(file) != Role.KEEP)
@@ -45,7 +45,7 @@ class TourPlanTest {
     }
 
     @Test
-    void overwritesAndDeletesBothPrecedeTheKill() {
+    void planHasOverwritesAndDeletesBeforeTheKill() {
         List<Integer> first = plan(200).changes().subList(0, 60);
         assertTrue(first.stream().anyMatch(file -> plan(200).roles().get(file) == Role.DELETE));
         assertTrue(first.stream().anyMatch(file -> plan(200).roles().get(file) == Role.OVERWRITE));
@@ -57,7 +57,7 @@ class TourPlanTest {
     }
 
     @Test
-    void writeRoundTripsThroughSerialization() throws IOException {
+    void plannedWriteRoundTripsThroughSerialization() throws IOException {
         TourPlan plan = plan(50);
         for (TourWrite write : List.of(plan.put(3), plan.change(plan.roles().indexOf(Role.DELETE)))) {
             ByteArrayOutputStream bytes = new ByteArrayOutputStream();

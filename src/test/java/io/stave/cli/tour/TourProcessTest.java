@@ -36,7 +36,7 @@ class TourProcessTest {
     }
 
     @Test
-    void stoppingTheTourRemovesStoreAndChild() throws Exception {
+    void stoppingTheTourRemovesItsStoreAndChildProcess() throws Exception {
         Process tour = tourThatHasAChildWriting();
         List<ProcessHandle> children = tour.descendants().toList();
         assertEquals(1, children.size(), "the child that writes");

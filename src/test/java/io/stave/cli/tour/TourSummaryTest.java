@@ -17,7 +17,7 @@ class TourSummaryTest {
     private static final int WIDTH = 78;
 
     @Test
-    void listsAllOversizedFilesAndFirstOtherSkips() {
+    void summaryListsAllOversizedFilesButLimitsOtherSkippedOnes() {
         List<SkippedFile> leftOut = new ArrayList<>();
         for (int i = 10; i < 30; i++) {
             leftOut.add(new SkippedFile("link" + i, "a link that leads nowhere", false));

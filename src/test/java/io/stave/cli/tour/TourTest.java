@@ -106,7 +106,7 @@ class TourTest {
         TourChecker.CheckResult killed = result.verdicts().get(0);
         assertEquals(FILES, killed.found() + killed.absent() + killed.inFlight());
         assertEquals(result.death().inFlight(), killed.inFlight());
-        assertEquals(0, killed.changedOnDisk(), "drafts, too, are compared with the disk");
+        assertEquals(0, killed.changedOnDisk(), "placeholder values are compared with the disk too");
         int deletes = plan.count(Role.DELETE);
         for (TourChecker.CheckResult verdict : result.verdicts().subList(1, 5)) {
             assertEquals(
@@ -118,7 +118,7 @@ class TourTest {
     }
 
     @Test
-    void storeIsOpenedAfterKillWithHintsAndWithout() {
+    void tourReopensStoreAfterKillThenWithAndWithoutHints() {
         List<Tour.Opening> openings = result.openings();
         assertEquals(3, openings.size());
         assertFalse(openings.get(0).report().clean());
@@ -181,7 +181,7 @@ class TourTest {
     }
 
     @Test
-    void singleEmptyFileIsEnough() throws IOException {
+    void tourSucceedsOnASingleEmptyFile() throws IOException {
         Path single = Files.createDirectory(temp.resolve("single"));
         Files.createFile(single.resolve("empty"));
         try {
