@@ -54,7 +54,7 @@ class KeydirRequirementsTest {
     void errorNamesOnlyTheMissingJvmFlag(String missing) throws Exception {
         List<String> others =
                 FLAGS.stream().filter(flag -> !flag.equals(missing)).toList();
-        List<String> said = run(others, WHOLE_CLASS_PATH);
+        List<String> output = run(others, WHOLE_CLASS_PATH);
         assertEquals(
                 List.of(
                         "Keydir.CHRONICLE cannot be used here.",
@@ -63,13 +63,13 @@ class KeydirRequirementsTest {
                         "Keydir.COMPACT, the default, opens the same store and needs none of this.",
                         "flags: [" + missing + "]",
                         "directory: false"),
-                said);
+                output);
     }
 
     @Test
     void errorListsAllRequiredJvmFlagsReadyToPaste() throws Exception {
-        List<String> said = run(List.of(), WHOLE_CLASS_PATH);
-        String line = said.stream()
+        List<String> output = run(List.of(), WHOLE_CLASS_PATH);
+        String line = output.stream()
                 .filter(text -> text.startsWith("  java "))
                 .findFirst()
                 .orElseThrow();
@@ -83,23 +83,23 @@ class KeydirRequirementsTest {
         List<String> flags = new ArrayList<>(FLAGS);
         flags.remove(JAVAC); // Java warns about a flag for a missing module
         flags.add("--limit-modules=java.base,java.logging,jdk.unsupported,java.management,java.naming");
-        List<String> said = run(flags, WHOLE_CLASS_PATH);
+        List<String> output = run(flags, WHOLE_CLASS_PATH);
         assertTrue(
-                said.contains("- The module jdk.compiler is missing from the Java runtime at "
+                output.contains("- The module jdk.compiler is missing from the Java runtime at "
                         + System.getProperty("java.home")
                         + ": run with a JDK instead of a JRE; if it is a JDK, add --add-modules jdk.compiler."),
-                said::toString);
-        assertTrue(said.contains("flags: []"), said::toString);
+                output::toString);
+        assertTrue(output.contains("flags: []"), output::toString);
     }
 
     @Test
     void missingChronicleMapLibraryIsReported() throws Exception {
-        List<String> said = run(FLAGS, ownClassPath());
+        List<String> output = run(FLAGS, ownClassPath());
         assertEquals(
                 "- Chronicle Map is not on the class path: add net.openhft:chronicle-map:2026.1, without its dependency"
                         + " net.openhft:chronicle-analytics.",
-                said.get(1));
-        assertTrue(said.contains("flags: []"), said::toString);
+                output.get(1));
+        assertTrue(output.contains("flags: []"), output::toString);
     }
 
     /** The analytics reporter is a transitive dependency unless it is excluded. */
@@ -109,8 +109,9 @@ class KeydirRequirementsTest {
         Files.createDirectories(reporter.getParent());
         Files.write(reporter, emptyClass("net/openhft/chronicle/analytics/Analytics"));
         String classPath = WHOLE_CLASS_PATH + File.pathSeparator + directory.resolve("reporter");
-        List<String> said = run(FLAGS, classPath);
-        assertTrue(said.get(1).startsWith("- net.openhft:chronicle-analytics is on the class path"), said::toString);
+        List<String> output = run(FLAGS, classPath);
+        assertTrue(
+                output.get(1).startsWith("- net.openhft:chronicle-analytics is on the class path"), output::toString);
         List<String> silenced = new ArrayList<>(FLAGS);
         silenced.add("-Dchronicle.analytics.disable=true");
         assertTrue(run(silenced, classPath).contains("created: false"));
@@ -143,9 +144,9 @@ class KeydirRequirementsTest {
         flags.add("-Duser.home=" + home);
         flags.add("-Djava.io.tmpdir=" + temporary);
         flags.add("-Xlog:class+load:file=" + classes);
-        List<String> said = run(flags, WHOLE_CLASS_PATH, work);
-        assertEquals(List.of("created: true", "keys: 3000", "created: false", "keys: 3000"), said.subList(0, 4));
-        assertTrue(said.contains("sockets: []"), said::toString);
+        List<String> output = run(flags, WHOLE_CLASS_PATH, work);
+        assertEquals(List.of("created: true", "keys: 3000", "created: false", "keys: 3000"), output.subList(0, 4));
+        assertTrue(output.contains("sockets: []"), output::toString);
         // JNA, a transitive dependency, creates its cache directory but leaves it empty.
         assertEquals(List.of(".cache", ".cache/JNA", ".cache/JNA/temp"), files(home));
         assertEquals(List.of(), files(work));

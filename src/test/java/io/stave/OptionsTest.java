@@ -30,35 +30,35 @@ class OptionsTest {
 
     @Test
     void eachSetterChangesOnlyItsOwnSetting() {
-        RecoveryProgress listener = (phase, done, total) -> {};
-        StoreListener heard = new StoreListener() {};
+        RecoveryProgress progress = (phase, done, total) -> {};
+        StoreListener listener = new StoreListener() {};
         InstantSource clock = InstantSource.fixed(Instant.EPOCH);
         Options changed = Options.defaults()
                 .durability(Durability.OS)
                 .segmentLength(4096)
                 .asyncBytes(65_536)
                 .createIfMissing(false)
-                .recoveryProgress(listener)
+                .recoveryProgress(progress)
                 .clock(clock)
                 .snapshotBytes(65_536)
-                .listener(heard);
+                .listener(listener);
 
         assertEquals(Durability.OS, changed.durability());
         assertEquals(4096, changed.segmentLength());
         assertEquals(65_536, changed.asyncBytes());
         assertEquals(false, changed.createIfMissing());
-        assertSame(listener, changed.recoveryProgress());
+        assertSame(progress, changed.recoveryProgress());
         assertSame(clock, changed.clock());
         assertEquals(65_536, changed.snapshotBytes());
-        assertSame(heard, changed.listener());
+        assertSame(listener, changed.listener());
         // Repeat in reverse order: no setter may lose what another one set.
         assertEquals(
                 changed,
                 Options.defaults()
-                        .listener(heard)
+                        .listener(listener)
                         .snapshotBytes(65_536)
                         .clock(clock)
-                        .recoveryProgress(listener)
+                        .recoveryProgress(progress)
                         .createIfMissing(false)
                         .asyncBytes(65_536)
                         .segmentLength(4096)

@@ -24,7 +24,7 @@ class RangeDeleteTest {
     private final SimulatedDirectory disk = new SimulatedDirectory();
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 

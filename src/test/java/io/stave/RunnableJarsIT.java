@@ -71,7 +71,8 @@ class RunnableJarsIT {
                 }
             }
         }
-        assertEquals(List.of(), silent, "these libraries have no licence file: add theirs to src/main/package/licences");
+        assertEquals(
+                List.of(), silent, "these libraries have no licence file: add theirs to src/main/package/licences");
         assertTrue(libraries >= 3, "only " + libraries + " libraries were found");
     }
 

@@ -31,7 +31,7 @@ class TypedMapBulkTest {
     private final Map<String, String> map = mapOf(store);
 
     @BeforeAll
-    static void quiet() {
+    static void silenceLogging() {
         Silence.enable();
     }
 

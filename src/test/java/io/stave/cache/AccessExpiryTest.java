@@ -22,7 +22,7 @@ class AccessExpiryTest {
     private CacheKey key;
 
     @BeforeEach
-    void putAnEntryForAnHour(@TempDir Path directory) {
+    void putEntryWithOneHourTtl(@TempDir Path directory) {
         store = Stave.open(directory);
         space = openSpace();
         key = space.key("key");

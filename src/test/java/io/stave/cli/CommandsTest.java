@@ -38,7 +38,7 @@ class CommandsTest {
     private Path store;
 
     @BeforeEach
-    void fillAStore() {
+    void fillStore() {
         store = directory.resolve("store");
         try (Stave open = Stave.open(store, MANUAL.segmentLength(4096))) {
             for (int i = 0; i < 200; i++) {

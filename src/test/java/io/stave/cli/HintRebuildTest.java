@@ -27,7 +27,7 @@ class HintRebuildTest {
     private List<Path> segments;
 
     @BeforeEach
-    void fillAStore() throws IOException {
+    void fillStore() throws IOException {
         store = directory.resolve("store");
         Options options = Options.defaults().segmentLength(4096).mergePolicy(MergePolicy.manual());
         try (Stave open = Stave.open(store, options)) {
@@ -60,12 +60,14 @@ class HintRebuildTest {
         }
         CommandResult run = CommandResult.of("hint", "rebuild", store);
         assertEquals(3, run.code(), run.err());
-        List<String> complaints = run.err().lines().toList();
-        assertEquals(2, complaints.size(), run.err());
+        List<String> clientViolations = run.err().lines().toList();
+        assertEquals(2, clientViolations.size(), run.err());
         assertTrue(
-                complaints.get(0).contains(first.getFileName() + " is corrupt at offset 84: expected a record with"),
+                clientViolations
+                        .get(0)
+                        .contains(first.getFileName() + " is corrupt at offset 84: expected a record with"),
                 run.err());
-        assertTrue(complaints.get(1).contains(second.getFileName() + " is corrupt")
+        assertTrue(clientViolations.get(1).contains(second.getFileName() + " is corrupt")
                 && run.err().contains("no file"));
         assertEquals(segments.size() - 2, run.out().lines().count(), run.out());
         assertArrayEquals(kept, Files.readAllBytes(hint(first)), "the hint of the corrupt segment is left unchanged");

@@ -78,39 +78,39 @@ class ImportTest {
                 .replace("n,", "n\t")
                 .replace("o,", "o\t");
         return Stream.of(
-                        form("commas", TABLE),
-                        form("semicolons", tabs.replace('\t', ';')),
-                        form("tabs", tabs),
-                        form("bars", tabs.replace('\t', '|')),
-                        form("blanks behind the separators", tabs.replace("\t", ", ")),
-                        form("a byte-order mark", MARK + TABLE),
+                        format("commas", TABLE),
+                        format("semicolons", tabs.replace('\t', ';')),
+                        format("tabs", tabs),
+                        format("bars", tabs.replace('\t', '|')),
+                        format("blanks behind the separators", tabs.replace("\t", ", ")),
+                        format("a byte-order mark", MARK + TABLE),
                         new InputFormat("UTF-16", (MARK + TABLE).getBytes(utf16)),
                         new InputFormat("the other UTF-16", (MARK + TABLE).getBytes(StandardCharsets.UTF_16BE)),
                         new InputFormat("UTF-16 without a mark", TABLE.getBytes(utf16), "--encoding=UTF-16LE"),
-                        form("a title", "sep=,\nCustomers of 2024\n\n" + TABLE),
-                        form("empty rows", TABLE.replace("n,42", "\n,\nn,42\n   ") + ",,,\n\n"),
-                        form(
+                        format("a title", "sep=,\nCustomers of 2024\n\n" + TABLE),
+                        format("empty rows", TABLE.replace("n,42", "\n,\nn,42\n   ") + ",,,\n\n"),
+                        format(
                                 "more columns",
                                 "id,"
                                         + TABLE.replace("\nZ", "\n1,Z")
                                                 .replace("\nn", "\n2,n")
                                                 .replace("\ntw", "\n,tw")),
-                        form("names in capitals", TABLE.replace("key,value", "\"KEY\",Value ")),
+                        format("names in capitals", TABLE.replace("key,value", "\"KEY\",Value ")),
                         new InputFormat(
                                 "other names",
                                 TABLE.replace("key,value", "id,text").getBytes(StandardCharsets.UTF_8),
                                 "--key-field=ID",
                                 "--value-field=text"),
-                        form("objects", OBJECTS),
-                        form("objects with Windows line ends and a mark", MARK + OBJECTS.replace("\n", "\r\n\r\n")),
+                        format("objects", OBJECTS),
+                        format("objects with Windows line ends and a mark", MARK + OBJECTS.replace("\n", "\r\n\r\n")),
                         new InputFormat(
                                 "objects in UTF-16 without a mark", OBJECTS.getBytes(StandardCharsets.UTF_16BE)),
-                        form("objects with commas behind them", OBJECTS.replace("}\n", "},\n")),
-                        form(
+                        format("objects with commas behind them", OBJECTS.replace("}\n", "},\n")),
+                        format(
                                 "objects over several lines",
                                 OBJECTS.replace(",\"v", ",\n  \"v").replace("{", "{\n  ")),
-                        form("objects in one line", OBJECTS.replace("\n", " ")),
-                        form("an array", "[" + OBJECTS.replace("}\n", "},\n  ") + "]"),
+                        format("objects in one line", OBJECTS.replace("\n", " ")),
+                        format("an array", "[" + OBJECTS.replace("}\n", "},\n  ") + "]"),
                         new InputFormat(
                                 "a map",
                                 OBJECTS.replaceAll("\\{\"key\":(.*?),\"value\":(.*)}\n", "$1:$2,")
@@ -125,7 +125,7 @@ class ImportTest {
                 }));
     }
 
-    private static InputFormat form(String name, String text) {
+    private static InputFormat format(String name, String text) {
         return new InputFormat(name, text.getBytes(StandardCharsets.UTF_8));
     }
 
@@ -353,9 +353,9 @@ class ImportTest {
                             to.toString(),
                             from.toString())
                     .start();
-            String said = new String(small.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
-            assertEquals(1, small.waitFor(), said);
-            assertTrue(said.startsWith("stave: line 3: entry does not fit in the Java heap"), said);
+            String output = new String(small.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertEquals(1, small.waitFor(), output);
+            assertTrue(output.startsWith("stave: line 3: entry does not fit in the Java heap"), output);
             assertEquals(List.of("{\"key\":\"a\",\"value\":\"1\"}"), entries());
         }
     }

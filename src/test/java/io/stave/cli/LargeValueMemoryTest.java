@@ -39,7 +39,7 @@ class LargeValueMemoryTest {
     private Path store;
 
     @BeforeEach
-    void makeAValue() throws IOException {
+    void createValue() throws IOException {
         value = directory.resolve("value");
         store = directory.resolve("store");
         byte[] piece = new byte[1 << 20];

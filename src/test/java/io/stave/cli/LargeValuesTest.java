@@ -39,7 +39,7 @@ class LargeValuesTest {
     private Path first;
 
     @BeforeEach
-    void fillAStore() throws IOException {
+    void fillStore() throws IOException {
         store = directory.resolve("store");
         try (Stave open = Stave.open(store, OPTIONS)) {
             open.put("a".getBytes(), value(1, 5000));

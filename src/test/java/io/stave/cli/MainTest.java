@@ -60,35 +60,36 @@ class MainTest {
     void usageErrorsExitWith2AndAHint() throws IOException {
         Path file = Files.writeString(directory.resolve("file"), "text");
         Path empty = Files.createDirectory(directory.resolve("empty"));
-        assertMistake("no command given", "stave --help");
-        assertMistake("--bogus", "stave --help", "--bogus");
-        assertMistake("unknown command 'bogus'", "stave --help", "bogus");
-        assertMistake("unknown command 'inf'; did you mean info", "stave --help", "inf", "my-store");
-        assertMistake("unknown command 'shwo'; did you mean show", "stave hint --help", "hint", "shwo", "my-store");
-        assertMistake("unknown command 'compact'; did you mean merge", "stave --help", "compact", "my-store");
-        assertMistake(
+        assertUsageError("no command given", "stave --help");
+        assertUsageError("--bogus", "stave --help", "--bogus");
+        assertUsageError("unknown command 'bogus'", "stave --help", "bogus");
+        assertUsageError("unknown command 'inf'; did you mean info", "stave --help", "inf", "my-store");
+        assertUsageError("unknown command 'shwo'; did you mean show", "stave hint --help", "hint", "shwo", "my-store");
+        assertUsageError("unknown command 'compact'; did you mean merge", "stave --help", "compact", "my-store");
+        assertUsageError(
                 "unknown option '--limt'; did you mean --limit", "stave scan --help", "scan", "--limt=3", "my-store");
-        assertMistake("unknown command 'version'; did you mean --version?", "stave --help", "version");
-        assertMistake("did you mean --key-field or --value-field?", "stave import --help", "import", "--field=a", "x");
-        assertMistake("put '--' before", "stave put --help", "put", "my-store", "-k", "value");
-        assertMistake(
+        assertUsageError("unknown command 'version'; did you mean --version?", "stave --help", "version");
+        assertUsageError(
+                "did you mean --key-field or --value-field?", "stave import --help", "import", "--field=a", "x");
+        assertUsageError("put '--' before", "stave put --help", "put", "my-store", "-k", "value");
+        assertUsageError(
                 directory.resolve("x") + " does not exist; use --create to create it",
                 "stave put --help",
                 "put",
                 "" + directory.resolve("x"),
                 "a",
                 "b");
-        assertMistake("--bogus", "stave tour --help", "tour", "--bogus");
-        assertMistake("'b'", "stave tour --help", "tour", "a", "b");
-        assertMistake(
+        assertUsageError("--bogus", "stave tour --help", "tour", "--bogus");
+        assertUsageError("'b'", "stave tour --help", "tour", "a", "b");
+        assertUsageError(
                 directory.resolve("x") + " does not exist", "stave tour --help", "tour", "" + directory.resolve("x"));
-        assertMistake(file + " is not a directory", "stave tour --help", "tour", "" + file);
-        assertMistake(empty + " contains no files that can be stored", "stave tour --help", "tour", "" + empty);
-        assertMistake(
+        assertUsageError(file + " is not a directory", "stave tour --help", "tour", "" + file);
+        assertUsageError(empty + " contains no files that can be stored", "stave tour --help", "tour", "" + empty);
+        assertUsageError(
                 directory.resolve("x") + " does not exist", "stave tour --help", "tour", "--temp", directory + "/x");
     }
 
-    private void assertMistake(String complaint, String help, String... arguments) {
+    private void assertUsageError(String complaint, String help, String... arguments) {
         out.reset();
         err.reset();
         assertEquals(2, tour(arguments), complaint);

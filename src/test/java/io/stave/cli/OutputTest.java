@@ -34,7 +34,7 @@ class OutputTest {
     private Path store;
 
     @BeforeEach
-    void fillAStore() {
+    void fillStore() {
         store = directory.resolve("store");
         try (Stave open = Stave.open(store)) {
             Batch batch = new Batch();

@@ -17,10 +17,10 @@ class ReleasedCommandsTest {
     @TestFactory
     Stream<DynamicTest> everyReleasedCommandAcceptsItsOptions() throws IOException {
         return Files.readAllLines(Path.of("src/test/resources/released/cli.txt")).stream()
-                .map(line -> DynamicTest.dynamicTest(line, () -> takes(line.split(": ", 2))));
+                .map(line -> DynamicTest.dynamicTest(line, () -> assertAcceptsOptions(line.split(": ", 2))));
     }
 
-    private static void takes(String... commandAndOptions) {
+    private static void assertAcceptsOptions(String... commandAndOptions) {
         CommandResult help = CommandResult.of((Object[]) (commandAndOptions[0] + " --help").split(" "));
         assertEquals(0, help.code(), help.err());
         for (String option : commandAndOptions[1].trim().split(" ")) {

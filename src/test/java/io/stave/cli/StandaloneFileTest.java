@@ -33,9 +33,9 @@ class StandaloneFileTest {
         return Files.write(directory.resolve(name), bytes);
     }
 
-    private static void assertSays(int code, String said, CommandResult run) {
+    private static void assertPrints(int code, String output, CommandResult run) {
         assertEquals(code, run.code(), run::toString);
-        assertTrue((run.out() + run.err()).contains(said), run::toString);
+        assertTrue((run.out() + run.err()).contains(output), run::toString);
         assertFalse(run.err().contains("\tat "), run::toString);
     }
 
@@ -43,18 +43,18 @@ class StandaloneFileTest {
     void intactHintAndSegmentFilesAreShownRegardlessOfName() throws IOException {
         for (String name : List.of("copied", "0000000000000002.hint")) {
             Path hint = copy(name, Files.readAllBytes(HINT));
-            assertSays(0, "checksums are valid", CommandResult.of("hint", "show", hint));
-            assertSays(0, "segment 2", CommandResult.of("hint", "show", hint));
-            assertSays(0, "unknown: the file is not in a store", CommandResult.of("hint", "show", hint));
-            assertSays(0, "\"state\":\"unknown\"", compact(CommandResult.of("hint", "show", "--json", hint)));
-            assertSays(0, "tombstone  pear", CommandResult.of("hint", "dump", hint));
-            assertSays(0, "hint checksums valid", CommandResult.of("hint", "verify", hint));
+            assertPrints(0, "checksums are valid", CommandResult.of("hint", "show", hint));
+            assertPrints(0, "segment 2", CommandResult.of("hint", "show", hint));
+            assertPrints(0, "unknown: the file is not in a store", CommandResult.of("hint", "show", hint));
+            assertPrints(0, "\"state\":\"unknown\"", compact(CommandResult.of("hint", "show", "--json", hint)));
+            assertPrints(0, "tombstone  pear", CommandResult.of("hint", "dump", hint));
+            assertPrints(0, "hint checksums valid", CommandResult.of("hint", "verify", hint));
         }
         for (String name : List.of("copied", "0000000000000002.seg")) {
             Path segment = copy(name, Files.readAllBytes(SEGMENT));
-            assertSays(0, "follows segment 1 ", CommandResult.of("segment", "show", segment));
-            assertSays(0, "tombstone  pear", CommandResult.of("segment", "dump", segment));
-            assertSays(0, " valid", CommandResult.of("segment", "verify", segment));
+            assertPrints(0, "follows segment 1 ", CommandResult.of("segment", "show", segment));
+            assertPrints(0, "tombstone  pear", CommandResult.of("segment", "dump", segment));
+            assertPrints(0, " valid", CommandResult.of("segment", "verify", segment));
         }
     }
 
@@ -69,8 +69,9 @@ class StandaloneFileTest {
             Path hint = copy(damage.getKey(), damage.getValue().apply(whole));
             int code = DETECTABLE_ONLY_IN_STORE.contains(damage.getKey()) ? 0 : 3;
             String problem = damage.getKey().equals("newer-version") ? "unsupported format version" : "damaged";
-            assertSays(code, code == 0 ? "checksums are valid" : problem, CommandResult.of("hint", "show", hint));
-            assertSays(code, code == 0 ? "hint checksums valid" : "expected", CommandResult.of("hint", "verify", hint));
+            assertPrints(code, code == 0 ? "checksums are valid" : problem, CommandResult.of("hint", "show", hint));
+            assertPrints(
+                    code, code == 0 ? "hint checksums valid" : "expected", CommandResult.of("hint", "verify", hint));
         }
     }
 
@@ -88,20 +89,20 @@ class StandaloneFileTest {
                 copy("short", Arrays.copyOf(segment, 50)));
         for (Path file : files) {
             for (String command : COMMANDS) {
-                assertSays(3, "expected", CommandResult.of("hint", command, file));
-                assertSays(3, "expected", CommandResult.of("segment", command, file));
+                assertPrints(3, "expected", CommandResult.of("hint", command, file));
+                assertPrints(3, "expected", CommandResult.of("segment", command, file));
             }
         }
         Path cut = copy("cut", Arrays.copyOf(segment, segment.length - 30));
-        COMMANDS.forEach(command -> assertSays(3, "expected", CommandResult.of("segment", command, cut)));
-        assertSays(3, "this is a segment", CommandResult.of("hint", "show", copy("whole", segment)));
+        COMMANDS.forEach(command -> assertPrints(3, "expected", CommandResult.of("segment", command, cut)));
+        assertPrints(3, "this is a segment", CommandResult.of("hint", "show", copy("whole", segment)));
     }
 
     @Test
     void commandsThatNeedAStoreRejectStandaloneFile() throws IOException {
         Path hint = copy("copied.hint", Files.readAllBytes(HINT));
         for (String command : List.of("diff", "rebuild")) {
-            assertSays(2, "is not in a store", CommandResult.of("hint", command, hint));
+            assertPrints(2, "is not in a store", CommandResult.of("hint", command, hint));
         }
     }
 }

@@ -173,9 +173,9 @@ class PagesTest {
         for (Page page : Pages.all()) {
             for (String command : commands(page)) {
                 checked++;
-                String trouble = trouble(command);
-                if (!trouble.isEmpty()) {
-                    wrong.add(page + ": " + command + ": " + trouble);
+                String problem = problem(command);
+                if (!problem.isEmpty()) {
+                    wrong.add(page + ": " + command + ": " + problem);
                 }
             }
         }
@@ -196,24 +196,24 @@ class PagesTest {
         return commands;
     }
 
-    private static String trouble(String command) {
+    private static String problem(String command) {
         String[] words = command.split("\\s+");
         if (!words[0].equals("mvn")) {
             if (!Files.isExecutable(Pages.root().resolve(words[0]))) {
                 return "no such program";
             }
-            return words.length > 1 && words[0].equals("./stave") ? troubleWithSubcommand(words[1]) : "";
+            return words.length > 1 && words[0].equals("./stave") ? subcommandProblem(words[1]) : "";
         }
         for (int i = 1; i < words.length; i++) {
-            String trouble = words[i].startsWith("-") ? troubleWithOption(words[i]) : troubleWithGoal(words[i]);
-            if (!trouble.isEmpty()) {
-                return trouble;
+            String problem = words[i].startsWith("-") ? optionProblem(words[i]) : goalProblem(words[i]);
+            if (!problem.isEmpty()) {
+                return problem;
             }
         }
         return "";
     }
 
-    private static String troubleWithSubcommand(String word) {
+    private static String subcommandProblem(String word) {
         boolean known = word.startsWith("-")
                 || Pages.sources().stream()
                         .filter(file -> file.toString().matches(".*(cli|server).*Command\\.java"))
@@ -221,7 +221,7 @@ class PagesTest {
         return known ? "" : "no subcommand " + word;
     }
 
-    private static String troubleWithOption(String option) {
+    private static String optionProblem(String option) {
         Matcher test =
                 Pattern.compile("-D(?:test|campaign)='?([A-Za-z]+)(?:#.*)?").matcher(option);
         boolean known = !test.matches()
@@ -230,7 +230,7 @@ class PagesTest {
         return known ? "" : "no test " + option;
     }
 
-    private static String troubleWithGoal(String goal) {
+    private static String goalProblem(String goal) {
         if (PHASES.contains(goal)) {
             return "";
         }

@@ -275,7 +275,8 @@ class StaveMetricsTest {
             assertEquals(1, samples.get("stave_keys{store=\"writer\"}"));
             assertEquals(0, samples.get("stave_keys{store=\"reader\"}"), "it was not refreshed");
             assertEquals(1, samples.get("stave_live{store=\"reader\"}"));
-            assertFalse(samples.containsKey("stave_ready{store=\"reader\"}"), "a read-only store has no readiness gauge");
+            assertFalse(
+                    samples.containsKey("stave_ready{store=\"reader\"}"), "a read-only store has no readiness gauge");
             assertEquals(
                     0, other.get("stave.keys").tag("store", "reader").gauge().value());
 

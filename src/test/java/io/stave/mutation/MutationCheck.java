@@ -52,7 +52,7 @@ class MutationCheck {
     }
 
     /** A mutant that makes its tests hang also counts as killed. */
-    long patienceSeconds() {
+    long timeoutSeconds() {
         return 600;
     }
 
@@ -72,15 +72,16 @@ class MutationCheck {
         TreeSet<String> tests = new TreeSet<>();
         mutants.forEach(mutant -> tests.addAll(mutant.tests()));
         Stream<DynamicTest> control = Stream.of(DynamicTest.dynamicTest(
-                "unmodified code passes", () -> assertEquals(MutantTestRunner.EXIT_SURVIVED, judge(null, tests))));
+                "unmodified code passes", () -> assertEquals(MutantTestRunner.EXIT_SURVIVED, runTests(null, tests))));
         return Stream.concat(
-                control, mutants.stream().map(mutant -> DynamicTest.dynamicTest(mutant.name(), () -> convict(mutant))));
+                control,
+                mutants.stream().map(mutant -> DynamicTest.dynamicTest(mutant.name(), () -> assertKilled(mutant))));
     }
 
-    private void convict(Mutant mutant) throws Exception {
+    private void assertKilled(Mutant mutant) throws Exception {
         Path classes = Files.createTempDirectory(scratch, "mutant");
         Mutation.compile(mutant, classes);
-        int verdict = judge(classes, mutant.tests());
+        int verdict = runTests(classes, mutant.tests());
         if (verdict == MutantTestRunner.EXIT_SURVIVED) {
             fail("'" + mutant + "' survived " + mutant.tests());
         }
@@ -88,7 +89,7 @@ class MutationCheck {
     }
 
     /** Runs the tests, against a mutant's classes if given. */
-    private int judge(@Nullable Path classes, Iterable<String> tests) throws Exception {
+    private int runTests(@Nullable Path classes, Iterable<String> tests) throws Exception {
         String classPath = System.getProperty("java.class.path");
         List<String> command = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -106,21 +107,21 @@ class MutationCheck {
                 classes == null ? classPath : classes + File.pathSeparator + classPath,
                 MutantTestRunner.class.getName()));
         tests.forEach(test -> command.add(testsBySimpleName.get(test)));
-        Path output = Files.createTempFile(scratch, "jury", ".txt");
-        Process jury = new ProcessBuilder(command)
+        Path output = Files.createTempFile(scratch, "tests", ".txt");
+        Process runner = new ProcessBuilder(command)
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
         try {
-            if (!jury.waitFor(patienceSeconds(), TimeUnit.SECONDS)) {
+            if (!runner.waitFor(timeoutSeconds(), TimeUnit.SECONDS)) {
                 System.out.println("  the tests hang");
                 return MutantTestRunner.EXIT_KILLED;
             }
         } finally {
-            jury.destroyForcibly().waitFor();
+            runner.destroyForcibly().waitFor();
         }
-        report(output, jury.exitValue());
-        return jury.exitValue();
+        report(output, runner.exitValue());
+        return runner.exitValue();
     }
 
     private static void report(Path output, int verdict) throws IOException {

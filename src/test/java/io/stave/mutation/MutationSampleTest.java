@@ -4,7 +4,7 @@ package io.stave.mutation;
 class MutationSampleTest extends MutationCheck {
 
     @Override
-    long patienceSeconds() {
+    long timeoutSeconds() {
         return 60;
     }
 

@@ -19,7 +19,7 @@ public final class SeededBugs {
     }
 
     /** {@return the names of the bugs that only tests with real nodes can detect} */
-    public static List<String> beyondSimulations() {
+    public static List<String> missedBySimulations() {
         return Mutants.seeded().stream()
                 .filter(bug -> bug.tests().isEmpty())
                 .map(Mutant::name)

@@ -14,13 +14,13 @@ import java.util.Map;
  * @param expected for conditional kinds, the expected version, or 0 for an absent key
  * @param start the invocation time on the monotonic clock
  * @param end the completion time or, if the call never returned, a time by which its process had certainly died
- * @param answered whether the call returned
+ * @param completed whether the call returned
  * @param version for a write, the version assigned, or 0 if it was rejected or deleted nothing; for a read, the value's
  *     version, or 0 if absent
  * @param value for a read, the ID of the call that wrote the value
  */
 public record Call(
-        Kind kind, int key, long id, long expected, long start, long end, boolean answered, long version, long value) {
+        Kind kind, int key, long id, long expected, long start, long end, boolean completed, long version, long value) {
 
     public enum Kind {
         GET,
@@ -46,7 +46,7 @@ public record Call(
 
     /** Whether the call is known to have written. */
     boolean wrote() {
-        return kind.writes() && answered && version != Stave.NO_VERSION;
+        return kind.writes() && completed && version != Stave.NO_VERSION;
     }
 
     /** Parses all calls from the journals of one process, which had exited by {@code over}. */
@@ -69,10 +69,10 @@ public record Call(
                                     Stave.NO_VERSION,
                                     0));
                 }
-                case "answer" ->
+                case "response" ->
                     calls.computeIfPresent(
                             Long.parseLong(line[2]),
-                            (id, call) -> call.answer(
+                            (id, call) -> call.response(
                                     Long.parseLong(line[3]), Long.parseLong(line[4]), Long.parseLong(line[5])));
                 case "refused" -> calls.remove(Long.parseLong(line[2]));
                 default -> {
@@ -83,7 +83,7 @@ public record Call(
         return new ArrayList<>(calls.values());
     }
 
-    public Call answer(long at, long toldVersion, long readValue) {
-        return new Call(kind, key, id, expected, start, at, true, toldVersion, readValue);
+    public Call response(long at, long returnedVersion, long readValue) {
+        return new Call(kind, key, id, expected, start, at, true, returnedVersion, readValue);
     }
 }

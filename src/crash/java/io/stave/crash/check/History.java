@@ -74,7 +74,7 @@ public final class History {
 
         /** The write that was announced but not acknowledged. */
         @Nullable
-        Write underWay;
+        Write inFlight;
 
         /** The newest version that a reader saw before the crash, and the newest that it saw deleted. */
         long seen;
@@ -82,7 +82,7 @@ public final class History {
         long gone;
 
         /** The last acknowledged write, even if its acknowledgement proves nothing. */
-        Write told = Write.NONE;
+        Write lastAcknowledged = Write.NONE;
     }
 
     private final TreeMap<Integer, Key> keys = new TreeMap<>();
@@ -148,18 +148,18 @@ public final class History {
     }
 
     private static void announce(String[] line, Key key, Write write) {
-        if (key.underWay != null) {
-            throw new IllegalStateException(String.join(" ", line) + " follows " + key.underWay);
+        if (key.inFlight != null) {
+            throw new IllegalStateException(String.join(" ", line) + " follows " + key.inFlight);
         }
-        key.underWay = write;
+        key.inFlight = write;
     }
 
     private static Write end(String[] line, Key key) {
-        Write write = key.underWay;
+        Write write = key.inFlight;
         if (write == null || write.count != Long.parseLong(line[2])) {
             throw new IllegalStateException(String.join(" ", line) + " ends " + write);
         }
-        key.underWay = null;
+        key.inFlight = null;
         return write;
     }
 
@@ -176,22 +176,23 @@ public final class History {
         Write write = end(line, key);
         long version = Long.parseLong(line[4]);
         if (version == Stave.NO_VERSION) {
-            if (!write.deletes || !key.told.deletes) {
-                violate("key " + line[1] + ": " + write + " returned no version although the key held " + key.told);
+            if (!write.deletes || !key.lastAcknowledged.deletes) {
+                violate("key " + line[1] + ": " + write + " returned no version although the key held "
+                        + key.lastAcknowledged);
             }
             return;
         }
-        if (version <= key.told.version) {
-            violate("key " + line[1] + ": version " + version + " follows version " + key.told.version);
+        if (version <= key.lastAcknowledged.version) {
+            violate("key " + line[1] + ": version " + version + " follows version " + key.lastAcknowledged.version);
         }
         issued(version, "key " + line[1] + ", " + write);
-        key.told = write.version(version);
+        key.lastAcknowledged = write.version(version);
         if (counts) {
             acknowledged++;
-            key.settled = key.told;
+            key.settled = key.lastAcknowledged;
             prove(write, true);
         } else {
-            key.open.add(key.told);
+            key.open.add(key.lastAcknowledged);
         }
     }
 
@@ -213,7 +214,7 @@ public final class History {
      * @throws AssertionError if an acknowledged or observed write is missing, or the store holds data that was never
      *     written
      */
-    void judge(Stave store, String when) {
+    void verify(Stave store, String when) {
         long present = 0;
         lost = OptionalLong.of(0);
         for (Map.Entry<Integer, Key> each : keys.entrySet()) {
@@ -239,8 +240,8 @@ public final class History {
     }
 
     private void settle(int number, Key key, @Nullable Entry entry) {
-        if (key.underWay != null) {
-            key.open.add(key.underWay);
+        if (key.inFlight != null) {
+            key.open.add(key.inFlight);
         }
         Write found = explain(number, key, entry);
         long version = entry == null ? Stave.NO_VERSION : entry.version();
@@ -269,9 +270,9 @@ public final class History {
             }
         }
         key.settled = found;
-        key.told = found;
+        key.lastAcknowledged = found;
         key.open.clear();
-        key.underWay = null;
+        key.inFlight = null;
         key.seen = 0;
         key.gone = 0;
     }
@@ -287,7 +288,9 @@ public final class History {
     }
 
     private boolean explains(int number, Key key, Write open, @Nullable Entry entry) {
-        boolean late = open.version != UNKNOWN || entry == null || entry.version() > Math.max(key.told.version, floor);
+        boolean late = open.version != UNKNOWN
+                || entry == null
+                || entry.version() > Math.max(key.lastAcknowledged.version, floor);
         return late && open.explains(number, entry);
     }
 

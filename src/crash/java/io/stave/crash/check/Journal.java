@@ -24,9 +24,9 @@ import java.util.stream.Stream;
  *   not KEY COUNT TIME           rejected by an exception that guarantees that it had no effect
  *   seen KEY COUNT TIME VERSION  a reader observed this value
  *   gone KEY COUNT TIME VERSION  a reader had observed this value, and now the key is absent
- *   call KEY ID KIND EXPECTED TIME    about to be invoked; see {@link Call}
- *   answer KEY ID TIME VERSION VALUE  returned
- *   refused KEY ID TIME               had no effect, because of another write in its batch
+ *   call KEY ID KIND EXPECTED TIME      about to be invoked; see {@link Call}
+ *   response KEY ID TIME VERSION VALUE  returned
+ *   refused KEY ID TIME                 had no effect, because of another write in its batch
  * </pre>
  *
  * <p>Times come from the monotonic clock, which all processes share. They are taken after the store returns, or before
@@ -82,8 +82,8 @@ public final class Journal implements Closeable {
         line("call " + key + ' ' + id + ' ' + kind + ' ' + expected + ' ' + System.nanoTime());
     }
 
-    public void answer(int key, long id, long version, long value) {
-        line("answer " + key + ' ' + id + ' ' + System.nanoTime() + ' ' + version + ' ' + value);
+    public void response(int key, long id, long version, long value) {
+        line("response " + key + ' ' + id + ' ' + System.nanoTime() + ' ' + version + ' ' + value);
     }
 
     public void refuse(int key, long id) {

@@ -59,17 +59,17 @@ public final class KeyHistory {
      * @param value the value written, read or counted
      * @param by the client, for reports
      * @param last whether this is a final read, made after all other operations
-     * @param doubted when the client was told that the outcome is unknown, or {@link #NEVER}. The next read then
+     * @param unknownSince when the client was told that the outcome is unknown, or {@link #NEVER}. The next read then
      *     settles the outcome
      */
     public record Operation(
-            Kind kind, long expected, long value, long start, long end, String by, boolean last, long doubted) {
+            Kind kind, long expected, long value, long start, long end, String by, boolean last, long unknownSince) {
 
         public Operation(Kind kind, long expected, long value, long start, long end, String by, boolean last) {
             this(kind, expected, value, start, end, by, last, NEVER);
         }
 
-        public boolean answered() {
+        public boolean completed() {
             return end != NEVER;
         }
 
@@ -77,8 +77,8 @@ public final class KeyHistory {
         boolean needs(long state) {
             return switch (kind) {
                 case READ, OLD_READ -> value == state;
-                case REPLACE -> answered() && expected == state;
-                case ADD -> answered() && value == state + 1;
+                case REPLACE -> completed() && expected == state;
+                case ADD -> completed() && value == state + 1;
                 case WRITE, CHANGE, MISMATCH -> false;
             };
         }
@@ -95,23 +95,23 @@ public final class KeyHistory {
         /** Returns this operation without its condition. */
         Operation unconditional() {
             boolean depends = kind == Kind.REPLACE || kind == Kind.CHANGE;
-            return depends ? new Operation(Kind.WRITE, 0, value, start, end, by, last, doubted) : this;
+            return depends ? new Operation(Kind.WRITE, 0, value, start, end, by, last, unknownSince) : this;
         }
 
         /** Returns this operation, known to have taken effect by the given time. */
         public Operation by(long time) {
-            return new Operation(kind, expected, value, start, Math.max(start, time), by, last, doubted);
+            return new Operation(kind, expected, value, start, Math.max(start, time), by, last, unknownSince);
         }
 
         /** Returns this operation with an outcome reported as unknown at the given time. */
-        public Operation doubted(long since) {
+        public Operation unknownSince(long since) {
             return new Operation(kind, expected, value, start, NEVER, by, last, since);
         }
 
         public String text(long origin) {
             boolean expects = kind == Kind.REPLACE || kind == Kind.MISMATCH;
             return by + " " + kind + (expects ? " " + expected + " by" : "") + " " + value + ", "
-                    + (start - origin) / 1_000 + " to " + (answered() ? (end - origin) / 1_000 + " us" : "?");
+                    + (start - origin) / 1_000 + " to " + (completed() ? (end - origin) / 1_000 + " us" : "?");
         }
     }
 
@@ -158,7 +158,7 @@ public final class KeyHistory {
             left.add(new Operation(Kind.WRITE, 0, last.value, last.start, last.end, "before", false));
         }
         for (Operation operation : operations) {
-            boolean isSeen = !operation.answered() && operation.value != ABSENT && seen.contains(operation.value);
+            boolean isSeen = !operation.completed() && operation.value != ABSENT && seen.contains(operation.value);
             Operation rest = isSeen ? null : since(last, operation);
             if (rest != null) {
                 left.add(rest);
@@ -178,9 +178,9 @@ public final class KeyHistory {
                 switch (operation.kind) {
                     case READ, OLD_READ -> operation.start < read.end;
                     case MISMATCH -> true;
-                    case ADD -> operation.answered() && operation.value <= read.value;
+                    case ADD -> operation.completed() && operation.value <= read.value;
                     case WRITE, REPLACE, CHANGE ->
-                        operation.answered()
+                        operation.completed()
                                 ? operation.end < read.start || operation.value == read.value
                                 : operation.value != ABSENT && operation.value == read.value;
                 };
@@ -206,10 +206,10 @@ public final class KeyHistory {
         for (Operation operation : operations) {
             // Unacknowledged deletes and additions cannot be told apart by their results.
             boolean unique = operation.kind != Kind.ADD && operation.value != ABSENT;
-            (operation.answered() || !unique ? chosen : open).add(operation);
-            if (operation.answered() && operation.kind.reads()) {
+            (operation.completed() || !unique ? chosen : open).add(operation);
+            if (operation.completed() && operation.kind.reads()) {
                 times.merge(operation.value, operation.end, Math::min);
-            } else if (operation.answered() && operation.kind == Kind.REPLACE) {
+            } else if (operation.completed() && operation.kind == Kind.REPLACE) {
                 times.merge(operation.expected, operation.end, Math::min);
             }
         }
@@ -237,7 +237,7 @@ public final class KeyHistory {
     /** Returns the latest time at which a write with unknown outcome can take effect; by then a read has settled it. */
     static long settled(Operation write, List<Operation> operations) {
         return operations.stream()
-                .filter(other -> other.kind == Kind.READ && other.start > write.doubted)
+                .filter(other -> other.kind == Kind.READ && other.start > write.unknownSince)
                 .mapToLong(Operation::end)
                 .min()
                 .orElse(NEVER);
@@ -247,7 +247,7 @@ public final class KeyHistory {
     private List<String> stale(List<Operation> sorted) {
         Map<Long, Operation> writers = new HashMap<>();
         for (Operation operation : sorted) {
-            if (operation.kind.writes() && operation.answered()) {
+            if (operation.kind.writes() && operation.completed()) {
                 writers.put(operation.value, operation);
             }
         }

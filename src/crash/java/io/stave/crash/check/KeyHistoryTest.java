@@ -22,25 +22,25 @@ class KeyHistoryTest {
 
     /** A cluster bug that affects one operation in twenty. */
     private enum Bug {
-        READS_WHAT_WAS_OVERWRITTEN,
-        FORGETS_AN_ANSWERED_WRITE,
-        REPLACES_THOUGH_THE_VALUE_HAS_CHANGED,
-        CHANGES_WHAT_IS_NOT_THERE,
-        REFUSES_THOUGH_THE_VALUE_IS_AS_EXPECTED,
-        CARRIES_OUT_LATER_WHAT_IT_DOUBTED,
-        ADDS_TWICE,
-        COUNTS_BACKWARDS,
-        CARRIES_OUT_WHAT_IT_REFUSED;
+        STALE_READ,
+        LOST_ACKNOWLEDGED_WRITE,
+        CAS_IGNORES_MISMATCH,
+        UPDATE_OF_ABSENT_KEY,
+        CAS_REJECTED_DESPITE_MATCH,
+        INDETERMINATE_WRITE_APPLIED_LATE,
+        INCREMENT_APPLIED_TWICE,
+        COUNTER_DECREASES,
+        REJECTED_WRITE_APPLIED;
 
         /** An unacknowledged write may explain the result of a condition. */
         boolean isAboutConditions() {
-            return this == CHANGES_WHAT_IS_NOT_THERE || this == REFUSES_THOUGH_THE_VALUE_IS_AS_EXPECTED;
+            return this == UPDATE_OF_ABSENT_KEY || this == CAS_REJECTED_DESPITE_MATCH;
         }
     }
 
     private static final List<Kind> WRITES = List.of(Kind.REPLACE, Kind.CHANGE, Kind.MISMATCH, Kind.WRITE, Kind.WRITE);
 
-    private record Planned(Kind kind, long start, long effect, long end, boolean doubted) {}
+    private record Planned(Kind kind, long start, long effect, long end, boolean unknownSince) {}
 
     /**
      * Each operation takes effect at some point between its start and end. One in ten has no response or an unknown
@@ -52,13 +52,13 @@ class KeyHistoryTest {
         for (int i = 0; i < OPERATIONS; i++) {
             long start = random.nextInt(1, 10 * OPERATIONS);
             long end = start + random.nextInt(2, 80);
-            boolean answered = random.nextInt(10) > 0 || bug != null && bug.isAboutConditions();
-            boolean doubted = !answered && random.nextBoolean();
-            boolean late = !answered && (!doubted || bug == Bug.CARRIES_OUT_LATER_WHAT_IT_DOUBTED);
+            boolean completed = random.nextInt(10) > 0 || bug != null && bug.isAboutConditions();
+            boolean unknownSince = !completed && random.nextBoolean();
+            boolean late = !completed && (!unknownSince || bug == Bug.INDETERMINATE_WRITE_APPLIED_LATE);
             long effect = random.nextLong(start, late ? end + 1_000 : end);
             Kind other = counts ? Kind.ADD : WRITES.get(random.nextInt(WRITES.size()));
             Kind kind = random.nextBoolean() ? Kind.READ : other;
-            plan.add(new Planned(kind, start, effect, answered || doubted ? end : -1, doubted));
+            plan.add(new Planned(kind, start, effect, completed || unknownSince ? end : -1, unknownSince));
         }
         plan.sort(Comparator.comparingLong(Planned::effect));
         KeyHistory history = new KeyHistory("key");
@@ -68,31 +68,34 @@ class KeyHistoryTest {
         for (Planned planned : plan) {
             boolean strikes = bug != null && random.nextInt(20) == 0;
             Kind kind = planned.kind;
-            if (kind == Kind.CHANGE && state == KeyHistory.ABSENT && bug != Bug.CHANGES_WHAT_IS_NOT_THERE
+            if (kind == Kind.CHANGE && state == KeyHistory.ABSENT && bug != Bug.UPDATE_OF_ABSENT_KEY
                     || kind == Kind.MISMATCH && state == before) {
                 kind = Kind.READ; // no write or mismatch is possible here, so it only observes the key
             }
             long expected = kind == Kind.MISMATCH ? before : state;
             long value = kind.writes() ? ++ids : state;
             if (kind == Kind.ADD) {
-                value = state + (strikes && bug == Bug.ADDS_TWICE ? 2 : strikes && bug == Bug.COUNTS_BACKWARDS ? 0 : 1);
+                value = state
+                        + (strikes && bug == Bug.INCREMENT_APPLIED_TWICE
+                                ? 2
+                                : strikes && bug == Bug.COUNTER_DECREASES ? 0 : 1);
             } else if (kind.writes() && kind != Kind.REPLACE && random.nextInt(8) == 0) {
                 value = KeyHistory.ABSENT;
             }
-            if (kind == Kind.READ && strikes && bug == Bug.READS_WHAT_WAS_OVERWRITTEN) {
+            if (kind == Kind.READ && strikes && bug == Bug.STALE_READ) {
                 value = before;
-            } else if (kind == Kind.REPLACE && strikes && bug == Bug.REPLACES_THOUGH_THE_VALUE_HAS_CHANGED) {
+            } else if (kind == Kind.REPLACE && strikes && bug == Bug.CAS_IGNORES_MISMATCH) {
                 expected = before;
-            } else if (kind == Kind.MISMATCH && bug == Bug.REFUSES_THOUGH_THE_VALUE_IS_AS_EXPECTED) {
+            } else if (kind == Kind.MISMATCH && bug == Bug.CAS_REJECTED_DESPITE_MATCH) {
                 expected = state;
             }
-            boolean forgotten = strikes && bug == Bug.FORGETS_AN_ANSWERED_WRITE;
+            boolean forgotten = strikes && bug == Bug.LOST_ACKNOWLEDGED_WRITE;
             if (kind.writes() && !forgotten) {
                 before = state;
                 state = value;
             }
-            boolean refused = strikes && bug == Bug.CARRIES_OUT_WHAT_IT_REFUSED;
-            boolean isKnown = planned.end >= 0 && !planned.doubted;
+            boolean refused = strikes && bug == Bug.REJECTED_WRITE_APPLIED;
+            boolean isKnown = planned.end >= 0 && !planned.unknownSince;
             if (!refused && (isKnown || kind.writes())) {
                 Operation done = new Operation(
                         kind,
@@ -102,7 +105,7 @@ class KeyHistoryTest {
                         isKnown ? planned.end : KeyHistory.NEVER,
                         "client",
                         false);
-                history.add(planned.doubted ? done.doubted(planned.end) : done);
+                history.add(planned.unknownSince ? done.unknownSince(planned.end) : done);
             }
         }
         long end = 100L * OPERATIONS;
@@ -120,13 +123,13 @@ class KeyHistoryTest {
     @ParameterizedTest
     @EnumSource
     void checkerDetectsEachInjectedBug(Bug bug) {
-        boolean counts = bug == Bug.ADDS_TWICE || bug == Bug.COUNTS_BACKWARDS;
-        int convicted = 0;
+        boolean counts = bug == Bug.INCREMENT_APPLIED_TWICE || bug == Bug.COUNTER_DECREASES;
+        int detected = 0;
         for (int seed = 0; seed < HISTORIES; seed++) {
-            convicted += run(seed, counts, bug).violations().isEmpty() ? 0 : 1;
+            detected += run(seed, counts, bug).violations().isEmpty() ? 0 : 1;
         }
         // Some injected bugs have no effect that a client can observe.
-        assertTrue(convicted > HISTORIES / 2, convicted + " of " + HISTORIES);
+        assertTrue(detected > HISTORIES / 2, detected + " of " + HISTORIES);
     }
 
     @Test
@@ -197,17 +200,19 @@ class KeyHistoryTest {
         Operation add = operation(Kind.ADD, 0, 20, KeyHistory.NEVER);
         for (long value : new long[] {1, 0}) {
             Operation first = operation(value == 1 ? Kind.WRITE : Kind.READ, value, 0, 10);
-            Operation doubtful = value == 1 ? write : add;
+            Operation indeterminate = value == 1 ? write : add;
             Operation next = operation(Kind.READ, value, 40, 50);
             Operation before = operation(Kind.READ, value, 52, 55);
             Operation after = operation(Kind.READ, value + 1, 60, 70);
-            assertEquals(List.of(), of(first, doubtful, next, before, after).violations());
+            assertEquals(
+                    List.of(), of(first, indeterminate, next, before, after).violations());
             assertEquals(
                     List.of(),
-                    of(first, doubtful.doubted(53), next, before, after).violations());
+                    of(first, indeterminate.unknownSince(53), next, before, after)
+                            .violations());
             assertEquals(
                     1,
-                    of(first, doubtful.doubted(30), next, before, after)
+                    of(first, indeterminate.unknownSince(30), next, before, after)
                             .violations()
                             .size());
         }

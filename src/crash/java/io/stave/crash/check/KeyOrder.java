@@ -41,7 +41,7 @@ final class KeyOrder {
         this.key = key;
         this.sorted = sorted;
         this.latest = sorted.stream()
-                .mapToLong(operation -> operation.kind() == Kind.ADD && !operation.answered()
+                .mapToLong(operation -> operation.kind() == Kind.ADD && !operation.completed()
                         ? KeyHistory.settled(operation, sorted)
                         : KeyHistory.NEVER)
                 .toArray();
@@ -100,7 +100,7 @@ final class KeyOrder {
             int sum = -1;
             for (int i : possible(done)) {
                 Operation operation = sorted.get(i);
-                open |= operation.answered();
+                open |= operation.completed();
                 if (operation.finds(state)) {
                     done.set(i);
                     more = true;
@@ -157,7 +157,7 @@ final class KeyOrder {
     private int addition(BitSet done) {
         long now = done.isEmpty() ? 0 : sorted.get(done.length() - 1).start();
         return possible(done).stream()
-                .filter(i -> sorted.get(i).kind() == Kind.ADD && !sorted.get(i).answered() && latest[i] >= now)
+                .filter(i -> sorted.get(i).kind() == Kind.ADD && !sorted.get(i).completed() && latest[i] >= now)
                 .min(Comparator.comparingLong(i -> latest[i]))
                 .orElse(-1);
     }
@@ -168,7 +168,8 @@ final class KeyOrder {
         List<Integer> left = possible(furthest.done);
         boolean lost = left.stream().anyMatch(i -> sorted.get(i).last());
         StringBuilder text = new StringBuilder((lost ? KeyHistory.LOST : "") + key
-                + ": no linearization explains these responses. The search stopped at value " + furthest.state + " with these operations remaining:");
+                + ": no linearization explains these responses. The search stopped at value " + furthest.state
+                + " with these operations remaining:");
         long end = left.stream().mapToLong(i -> sorted.get(i).end()).min().orElse(0);
         left.stream() // Of the stale reads, list only the one that ends first and so blocks all later operations.
                 .map(sorted::get)

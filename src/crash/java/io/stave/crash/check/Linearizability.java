@@ -78,36 +78,36 @@ public final class Linearizability {
 
     /** Returns descriptions of a history's violations, if any. */
     public static List<String> violations(Collection<Call> calls) {
-        Linearizability judge = new Linearizability();
+        Linearizability checker = new Linearizability();
         Map<Integer, List<Call>> byKey = new TreeMap<>();
         for (Call call : calls) {
             byKey.computeIfAbsent(call.key(), key -> new ArrayList<>()).add(call);
         }
         List<Write> all = new ArrayList<>();
-        byKey.values().forEach(ofKey -> all.addAll(judge.judge(ofKey)));
-        judge.judgeOrder(all);
-        return judge.violations;
+        byKey.values().forEach(ofKey -> all.addAll(checker.checkKey(ofKey)));
+        checker.checkOrder(all);
+        return checker.violations;
     }
 
     /** Checks the calls on one key, and returns its writes with known versions. */
-    private Collection<Write> judge(List<Call> calls) {
+    private Collection<Write> checkKey(List<Call> calls) {
         TreeMap<Long, Write> writes = writes(calls);
         List<Call> lost = calls.stream()
-                .filter(call -> call.kind().writes() && !call.answered())
+                .filter(call -> call.kind().writes() && !call.completed())
                 .toList();
         Floor floor = new Floor(writes.values());
         for (Call call : calls) {
-            if (!call.answered()) {
+            if (!call.completed()) {
                 continue;
             }
             if (call.kind() == Kind.GET && call.version() != Stave.NO_VERSION) {
-                judgeShown(call, writes, floor);
+                checkRead(call, writes, floor);
             } else if (call.kind() == Kind.GET || (call.kind() == Kind.DELETE && call.version() == Stave.NO_VERSION)) {
-                judgeAbsent(call, writes, lost, floor);
+                checkAbsent(call, writes, lost, floor);
             } else if (call.kind().conditional() && call.wrote()) {
-                judgeMet(call, writes, lost);
+                checkConditionMet(call, writes, lost);
             } else if (call.kind().conditional()) {
-                judgeNotMet(call, writes, lost, floor);
+                checkConditionFailed(call, writes, lost, floor);
             }
         }
         return writes.values();
@@ -119,12 +119,12 @@ public final class Linearizability {
         for (Call call : calls) {
             if (call.wrote() && writes.put(call.version(), new Write(call, call.version())) != null) {
                 violate(call, "was assigned the same version as another write");
-            } else if (call.kind().writes() && !call.answered()) {
+            } else if (call.kind().writes() && !call.completed()) {
                 lost.put(call.id(), call);
             }
         }
         for (Call call : calls) {
-            if (call.kind() == Kind.GET && call.answered() && call.version() != Stave.NO_VERSION) {
+            if (call.kind() == Kind.GET && call.completed() && call.version() != Stave.NO_VERSION) {
                 Call writer = lost.get(call.value());
                 if (writer != null && !writer.kind().deletes()) {
                     writes.putIfAbsent(call.version(), new Write(writer, call.version()));
@@ -139,10 +139,13 @@ public final class Linearizability {
         return writes;
     }
 
-    private void judgeShown(Call read, TreeMap<Long, Write> writes, Floor floor) {
+    private void checkRead(Call read, TreeMap<Long, Write> writes, Floor floor) {
         Write shown = writes.get(read.version());
         if (shown == null || shown.call.kind().deletes() || shown.call.id() != read.value()) {
-            violate(read, "read a value that was never written; that version belongs to " + (shown == null ? "nothing" : shown.call));
+            violate(
+                    read,
+                    "read a value that was never written; that version belongs to "
+                            + (shown == null ? "nothing" : shown.call));
         } else if (shown.call.start() > read.end()) {
             violate(read, "read a value that was written later, by " + shown.call);
         } else if (floor.before(read.start()) > read.version()) {
@@ -151,7 +154,7 @@ public final class Linearizability {
     }
 
     /** Checks that the key was absent at some point during the call. */
-    private void judgeAbsent(Call call, TreeMap<Long, Write> writes, List<Call> lost, Floor floor) {
+    private void checkAbsent(Call call, TreeMap<Long, Write> writes, List<Call> lost, Floor floor) {
         long latest = floor.before(call.start());
         if (latest == Stave.NO_VERSION || writes.get(latest).call.kind().deletes()) {
             return;
@@ -175,7 +178,7 @@ public final class Linearizability {
     }
 
     /** Checks that the preceding write was the expected one. */
-    private void judgeMet(Call call, TreeMap<Long, Write> writes, List<Call> lost) {
+    private void checkConditionMet(Call call, TreeMap<Long, Write> writes, List<Call> lost) {
         Map.Entry<Long, Write> entry = writes.lowerEntry(call.version());
         Write before = entry == null ? null : entry.getValue();
         boolean absent = before == null || before.call.kind().deletes();
@@ -196,7 +199,7 @@ public final class Linearizability {
     }
 
     /** Checks that the key did not have the expected version at some point during the call. */
-    private void judgeNotMet(Call call, TreeMap<Long, Write> writes, List<Call> lost, Floor floor) {
+    private void checkConditionFailed(Call call, TreeMap<Long, Write> writes, List<Call> lost, Floor floor) {
         Write latest = writes.get(floor.before(call.start()));
         boolean absent = latest == null || latest.call.kind().deletes();
         boolean asExpected = call.expected() == Stave.NO_VERSION
@@ -212,7 +215,7 @@ public final class Linearizability {
     }
 
     /** A write that begins after another has taken effect must get a higher version, on any key (I3). */
-    private void judgeOrder(List<Write> all) {
+    private void checkOrder(List<Write> all) {
         Floor floor = new Floor(all);
         for (Write write : all) {
             if (floor.before(write.call.start()) >= write.version) {

@@ -29,18 +29,18 @@ class LinearizabilityTest {
 
     /** A store bug to inject. */
     private enum Bug {
-        READS_WHAT_WAS_OVERWRITTEN,
-        READS_WHAT_NOBODY_WROTE,
-        LOSES_AN_ANSWERED_WRITE,
-        LOSES_AN_ANSWERED_WRITE_IN_THE_CRASH,
-        TAKES_BACK_WHAT_WAS_SHOWN_IN_THE_CRASH,
-        BRINGS_BACK_A_DELETED_KEY,
-        FINDS_NOTHING,
-        GIVES_A_VERSION_TWICE,
-        GIVES_A_SMALLER_VERSION,
-        CARRIES_OUT_WHAT_ITS_CONDITION_FORBIDS,
-        REFUSES_WHAT_ITS_CONDITION_ALLOWS,
-        CARRIES_OUT_A_LOST_CALL_AFTER_THE_CRASH
+        STALE_READ,
+        READ_OF_UNWRITTEN_VALUE,
+        LOST_ACKNOWLEDGED_WRITE,
+        ACKNOWLEDGED_WRITE_LOST_IN_CRASH,
+        OBSERVED_WRITE_LOST_IN_CRASH,
+        DELETED_KEY_RESURRECTED,
+        READ_MISSES_EXISTING_KEY,
+        DUPLICATE_VERSION,
+        DECREASING_VERSION,
+        WRITE_APPLIED_DESPITE_FAILED_CONDITION,
+        WRITE_REJECTED_DESPITE_MET_CONDITION,
+        IN_FLIGHT_WRITE_APPLIED_AFTER_CRASH
     }
 
     /** A key's version and value. */
@@ -80,10 +80,10 @@ class LinearizabilityTest {
                 long start =
                         last ? CRASH - 1 - random.nextInt(MAX_DURATION) : random.nextLong(CRASH) + (first ? 0 : CRASH);
                 long end = start + 1 + random.nextInt(MAX_DURATION);
-                boolean answered = !first || end < CRASH;
+                boolean completed = !first || end < CRASH;
                 Kind kind = Kind.values()[random.nextInt(Kind.values().length)];
                 Call call =
-                        new Call(kind, random.nextInt(KEYS), i + 1, 0, start, answered ? end : CRASH, answered, 0, 0);
+                        new Call(kind, random.nextInt(KEYS), i + 1, 0, start, completed ? end : CRASH, completed, 0, 0);
                 plan.add(new Planned(call, random.nextLong(start, end)));
             }
             plan.sort(Comparator.comparingLong(Planned::effect));
@@ -91,7 +91,7 @@ class LinearizabilityTest {
                 if (!crashed && planned.call.start() >= CRASH) {
                     crash();
                 }
-                if (planned.call.answered() || planned.effect < CRASH) {
+                if (planned.call.completed() || planned.effect < CRASH) {
                     take(planned.call);
                 } else {
                     history.add(planned.call);
@@ -102,7 +102,7 @@ class LinearizabilityTest {
 
         private void crash() {
             crashed = true;
-            if (bug == Bug.LOSES_AN_ANSWERED_WRITE_IN_THE_CRASH || bug == Bug.TAKES_BACK_WHAT_WAS_SHOWN_IN_THE_CRASH) {
+            if (bug == Bug.ACKNOWLEDGED_WRITE_LOST_IN_CRASH || bug == Bug.OBSERVED_WRITE_LOST_IN_CRASH) {
                 cells.putAll(before);
             }
         }
@@ -117,7 +117,7 @@ class LinearizabilityTest {
                     asked.kind().conditional() ? expected : 0,
                     asked.start(),
                     asked.end(),
-                    asked.answered(),
+                    asked.completed(),
                     0,
                     0);
             switch (call.kind()) {
@@ -125,7 +125,7 @@ class LinearizabilityTest {
                 case PUT -> write(call, now);
                 case DELETE -> {
                     if (now.version == 0) {
-                        answer(call, 0, 0);
+                        response(call, 0, 0);
                     } else {
                         write(call, now);
                     }
@@ -133,10 +133,10 @@ class LinearizabilityTest {
                 case SET_IF, DELETE_IF -> {
                     boolean met = expected == now.version && (now.version != 0 || call.kind() == Kind.SET_IF);
                     if (met
-                            ? strikes(Bug.REFUSES_WHAT_ITS_CONDITION_ALLOWS)
-                            : !strikes(Bug.CARRIES_OUT_WHAT_ITS_CONDITION_FORBIDS)) {
+                            ? strikes(Bug.WRITE_REJECTED_DESPITE_MET_CONDITION)
+                            : !strikes(Bug.WRITE_APPLIED_DESPITE_FAILED_CONDITION)) {
                         if (expected != 0 || call.kind() == Kind.SET_IF) {
-                            answer(call, 0, 0);
+                            response(call, 0, 0);
                         }
                     } else {
                         write(call, now);
@@ -147,47 +147,47 @@ class LinearizabilityTest {
 
         private void get(Call call, Cell now) {
             Cell old = before.getOrDefault(call.key(), Cell.ABSENT);
-            if (strikes(Bug.READS_WHAT_WAS_OVERWRITTEN)) {
-                answer(call, old.version, old.value);
-            } else if (strikes(Bug.READS_WHAT_NOBODY_WROTE)) {
-                answer(call, version + 1000, 4711);
-            } else if (strikes(Bug.FINDS_NOTHING)) {
-                answer(call, 0, 0);
+            if (strikes(Bug.STALE_READ)) {
+                response(call, old.version, old.value);
+            } else if (strikes(Bug.READ_OF_UNWRITTEN_VALUE)) {
+                response(call, version + 1000, 4711);
+            } else if (strikes(Bug.READ_MISSES_EXISTING_KEY)) {
+                response(call, 0, 0);
             } else {
-                answer(call, now.version, now.value);
+                response(call, now.version, now.value);
             }
         }
 
         private void write(Call call, Cell now) {
-            if (bug == Bug.CARRIES_OUT_A_LOST_CALL_AFTER_THE_CRASH && !call.answered()) {
+            if (bug == Bug.IN_FLIGHT_WRITE_APPLIED_AFTER_CRASH && !call.completed()) {
                 late.add(call);
                 history.add(call);
                 return;
             }
             long given = ++version;
-            if (strikes(Bug.GIVES_A_VERSION_TWICE)) {
+            if (strikes(Bug.DUPLICATE_VERSION)) {
                 given = version - 1;
-            } else if (strikes(Bug.GIVES_A_SMALLER_VERSION)) {
+            } else if (strikes(Bug.DECREASING_VERSION)) {
                 given = version - 500_000;
             }
             Cell next = call.kind().deletes() ? Cell.ABSENT : new Cell(given, call.id());
-            boolean lost = strikes(Bug.LOSES_AN_ANSWERED_WRITE)
-                    || (call.kind().deletes() && strikes(Bug.BRINGS_BACK_A_DELETED_KEY));
+            boolean lost = strikes(Bug.LOST_ACKNOWLEDGED_WRITE)
+                    || (call.kind().deletes() && strikes(Bug.DELETED_KEY_RESURRECTED));
             if (!lost) {
                 before.put(call.key(), now);
                 cells.put(call.key(), next);
             }
-            answer(call, given, 0);
+            response(call, given, 0);
             if (crashed && !late.isEmpty() && random.nextInt(4) == 0) {
-                Call carriedOut = late.remove(0);
-                if (!carriedOut.kind().deletes()) {
-                    cells.put(carriedOut.key(), new Cell(++version, carriedOut.id()));
+                Call applied = late.remove(0);
+                if (!applied.kind().deletes()) {
+                    cells.put(applied.key(), new Cell(++version, applied.id()));
                 }
             }
         }
 
-        private void answer(Call call, long given, long value) {
-            history.add(call.answered() ? call.answer(call.end(), given, value) : call);
+        private void response(Call call, long given, long value) {
+            history.add(call.completed() ? call.response(call.end(), given, value) : call);
         }
     }
 
@@ -202,11 +202,11 @@ class LinearizabilityTest {
     @ParameterizedTest
     @EnumSource
     void checkerDetectsEachInjectedBug(Bug bug) {
-        int convicted = 0;
+        int detected = 0;
         for (long seed = 0; seed < HISTORIES; seed++) {
-            convicted += Linearizability.violations(new Store(seed, bug).run()).isEmpty() ? 0 : 1;
+            detected += Linearizability.violations(new Store(seed, bug).run()).isEmpty() ? 0 : 1;
         }
         // A bug may go unobserved, especially in the few calls that a crash interrupts.
-        assertTrue(convicted > HISTORIES / 4, convicted + " of " + HISTORIES + " histories");
+        assertTrue(detected > HISTORIES / 4, detected + " of " + HISTORIES + " histories");
     }
 }

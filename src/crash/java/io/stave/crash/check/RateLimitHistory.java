@@ -32,19 +32,19 @@ public final class RateLimitHistory {
     /**
      * Checks a response.
      *
-     * @param turn the number of the granted permit, or 0 if none was left
+     * @param permit the number of the granted permit, or 0 if none was left
      * @param before the result of {@link #ask}
      */
-    public synchronized void answered(long turn, long before) {
-        if (turn == 0) {
+    public synchronized void checkResponse(long permit, long before) {
+        if (permit == 0) {
             asked--;
         }
-        long used = turn == 0 ? LIMIT : turn;
+        long used = permit == 0 ? LIMIT : permit;
         if (used > asked) {
             throw new AssertionError(asked + " requests or fewer consumed " + used + " permits");
         }
-        if (turn != 0 && (turn > LIMIT || turn <= before || !granted.add(turn))) {
-            throw new AssertionError(KeyHistory.LOST + "permit " + turn + " was granted after permit " + granted);
+        if (permit != 0 && (permit > LIMIT || permit <= before || !granted.add(permit))) {
+            throw new AssertionError(KeyHistory.LOST + "permit " + permit + " was granted after permit " + granted);
         }
         highest = Math.max(highest, used);
     }

@@ -73,8 +73,8 @@ public final class Values {
         long count = fields.getLong();
         int length = fields.getInt();
         if (ownKey != key || length != value.length || fields.getInt() != crc(value)) {
-            throw new IllegalArgumentException("corrupt value: header has key " + ownKey + ", count " + count + ", length "
-                    + length + "; actual length " + value.length + " under key " + key);
+            throw new IllegalArgumentException("corrupt value: header has key " + ownKey + ", count " + count
+                    + ", length " + length + "; actual length " + value.length + " under key " + key);
         }
         return count;
     }

@@ -32,16 +32,16 @@ public final class Verifier {
         RecoveryReport found;
         try (Stave store = Stave.open(directory, options)) {
             found = store.recoveryReport();
-            history.judge(store, "after the crash");
+            history.verify(store, "after the crash");
             probe(store, history);
             store.merge();
-            history.judge(store, "after a merge");
+            history.verify(store, "after a merge");
         }
         try (Stave store = Stave.open(directory, options)) {
             RecoveryReport report = store.recoveryReport();
             check(report.clean() && report.segmentsScanned() == 0, "not clean after a close: " + report.describe());
             check(report.strayFilesDeleted().isEmpty(), "stray files after a close: " + report.describe());
-            history.judge(store, "after a clean reopen");
+            history.verify(store, "after a clean reopen");
         }
         return found;
     }
@@ -61,9 +61,9 @@ public final class Verifier {
         RecoveryReport found;
         try (Stave store = Stave.open(scratch, options)) {
             found = store.recoveryReport();
-            history.judge(store, "in a copy, after the crash");
+            history.verify(store, "in a copy, after the crash");
             store.merge();
-            history.judge(store, "in a copy, after a merge");
+            history.verify(store, "in a copy, after a merge");
         }
         Scratch.deleteAll(scratch);
         return found;

@@ -2,8 +2,8 @@ package io.stave.crash.cluster;
 
 import io.stave.crash.check.KeyHistory;
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -69,21 +69,21 @@ final class ChangesWorkload implements ClientWorkload {
     }
 
     private boolean write(ServerConnection web, String key, boolean deletes) throws IOException {
-        Answer answer = web.call(Request.http(deletes ? "DELETE" : "PUT", key, deletes ? "" : "value"));
-        if (answer.status() == 200 && deletes) {
+        Response response = web.call(Request.http(deletes ? "DELETE" : "PUT", key, deletes ? "" : "value"));
+        if (response.status() == 200 && deletes) {
             written.put(key, new Written(latestWritten + 1, Long.MAX_VALUE));
-        } else if (answer.status() == 200) {
-            latestWritten = answer.version();
+        } else if (response.status() == 200) {
+            latestWritten = response.version();
             written.replaceAll((other, earlier) -> earlier.by < latestWritten
                     ? earlier
                     : new Written(earlier.least, latestWritten)); // a delete, which preceded this write
             written.put(key, new Written(latestWritten, latestWritten));
         }
-        return !answer.isRefused();
+        return !response.isRefused();
     }
 
     private boolean follow(ServerConnection web) throws IOException {
-        Answer page = web.call(new Request("GET /api/v1/changes?limit=3&prefix="
+        Response page = web.call(new Request("GET /api/v1/changes?limit=3&prefix="
                 + prefix.replace("{", "%7B").replace("}", "%7D")
                 + (cursor.isEmpty() ? "" : "&after=" + cursor) + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
         if (page.status() == 410 && mayBeLost.getAsBoolean()) {

@@ -15,7 +15,7 @@ final class CheckedCluster implements AutoCloseable {
 
     final TestCluster cluster;
     final ClusterClients clients;
-    private final ClusterChecker judge;
+    private final ClusterChecker checker;
     private final Path directory;
     private boolean survived;
 
@@ -38,9 +38,9 @@ final class CheckedCluster implements AutoCloseable {
         cluster.node(0).turnOn(FaultSwitches.DRIFT, drift);
         cluster.found(true);
         this.clients = new ClusterClients(cluster, release, random);
-        this.judge = new ClusterChecker(clients);
+        this.checker = new ClusterChecker(clients);
         cluster.clients(clients);
-        clients.rest(true);
+        clients.throttle(true);
         clients.start();
     }
 
@@ -54,31 +54,31 @@ final class CheckedCluster implements AutoCloseable {
      *
      * @return whether no violation was found
      */
-    boolean survives(Scenario trial) throws Exception {
+    boolean survives(Scenario scenario) throws Exception {
         try {
             cluster.awaitWrite();
             cluster.probes.putWitness();
-            trial.run();
+            scenario.run();
             clients.close();
-            if (judge.isContent()) {
-                judge.judge(cluster.members(), clients.all());
+            if (checker.hasNoViolations()) {
+                checker.check(cluster.members(), clients.all());
                 ReplicaComparison.run(cluster);
             }
         } catch (AssertionError | IOException | CompletionException e) { // the cluster should have recovered
             System.out.println(cluster.output());
             e.printStackTrace(System.out);
-            System.out.println(judge.report());
+            System.out.println(checker.report());
             return false;
         }
-        System.out.println(judge.report());
-        survived = judge.isContent();
+        System.out.println(checker.report());
+        survived = checker.hasNoViolations();
         return survived;
     }
 
     /** Checks the responses since the last call and returns whether no violation has been found so far. */
-    boolean judge() throws InterruptedException {
-        judge.judge(cluster.members(), clients.turn());
-        return judge.isContent();
+    boolean check() throws InterruptedException {
+        checker.check(cluster.members(), clients.turn());
+        return checker.hasNoViolations();
     }
 
     @Override

@@ -75,14 +75,17 @@ final class ClusterBackup {
                 try {
                     var unused = Stave.restore(Path.of(directory.group(1)), copy);
                     read(copy, start, end);
-                    cluster.did(NodeEvent.BACKUP);
+                    cluster.recordEvent(NodeEvent.BACKUP);
                 } catch (StaveException e) {
-                    if (which != cluster.spoilt()) { // otherwise the checkpoint may have been lost with the disk
+                    if (which
+                            != cluster
+                                    .nodeWithDataLoss()) { // otherwise the checkpoint may have been lost with the disk
                         throw e;
                     }
                 }
             }
-        } else if (cluster.deeds().containsKey(NodeEvent.DIVIDE)) { // A cluster with several shards has no checkpoint.
+        } else if (cluster.events()
+                .containsKey(NodeEvent.SPLIT_SHARD)) { // A cluster with several shards has no checkpoint.
             ofShards(node);
         }
     }
@@ -107,7 +110,7 @@ final class ClusterBackup {
             }
             if (restore.join() == 0) {
                 read(data.resolve("store"), start, end);
-                cluster.did(NodeEvent.BACKUP_OF_SHARDS);
+                cluster.recordEvent(NodeEvent.BACKUP_OF_SHARDS);
             } else if (!mayBeDamaged()) {
                 throw new AssertionError("the backup in " + target + " cannot be restored:\n" + restore.output());
             }
@@ -120,8 +123,8 @@ final class ClusterBackup {
     }
 
     private boolean mayBeDamaged() {
-        int spoilt = cluster.spoilt();
-        return spoilt != TestCluster.NO_NODE && cluster.node(spoilt).hadBadDisk;
+        int nodeWithDataLoss = cluster.nodeWithDataLoss();
+        return nodeWithDataLoss != TestCluster.NO_NODE && cluster.node(nodeWithDataLoss).hadBadDisk;
     }
 
     /** Works like {@code stave backup create}, but never reads the node's disk, which may lose power at any time. */

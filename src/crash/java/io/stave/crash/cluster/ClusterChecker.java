@@ -18,33 +18,33 @@ final class ClusterChecker {
         this.clients = clients;
     }
 
-    void judge(Collection<Integer> nodes, List<KeyHistory> histories) throws InterruptedException {
+    void check(Collection<Integer> nodes, List<KeyHistory> histories) throws InterruptedException {
         for (int node : nodes) {
             long start = System.nanoTime();
             clients.readAll(node, histories);
             longestSilence = Math.max(longestSilence, System.nanoTime() - start);
         }
         histories.forEach(history -> violations.addAll(history.violations()));
-        if (isContent()) {
+        if (hasNoViolations()) {
             histories.forEach(KeyHistory::settle);
         }
     }
 
     /** Whether no violation has been found so far. */
-    boolean isContent() {
-        return violations.isEmpty() && clients.complaints().isEmpty();
+    boolean hasNoViolations() {
+        return violations.isEmpty() && clients.clientViolations().isEmpty();
     }
 
     /** Reports the violations and how much was tested. */
     String report() {
-        clients.complaints().forEach((what, times) -> violations.add(what + ", " + times + " times"));
+        clients.clientViolations().forEach((what, times) -> violations.add(what + ", " + times + " times"));
         StringBuilder text = new StringBuilder();
         violations.stream().limit(MAX_SHOWN).forEach(one -> text.append(one).append('\n'));
         long lost = count(KeyHistory.LOST);
         long stale = count(KeyHistory.STALE);
         return text.append(clients.writes)
                 .append(" writes acknowledged, ")
-                .append(clients.unanswered)
+                .append(clients.withoutResponse)
                 .append(" without a response, ")
                 .append(clients.reads)
                 .append(" reads; ")

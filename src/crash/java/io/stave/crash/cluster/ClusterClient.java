@@ -19,7 +19,7 @@ final class ClusterClient {
     private static final int PLAIN = 40;
 
     /** One put in this many is resent without waiting for the response. */
-    private static final int LOST_ANSWER = 10;
+    private static final int LOST_RESPONSE = 10;
 
     /** One call in this many lists keys. */
     private static final int LIST = 30;
@@ -30,7 +30,7 @@ final class ClusterClient {
     private final KeyReader reader;
     private final KeyWriter writer;
     private final RepeatedRequests repeated = new RepeatedRequests();
-    private final List<ClientWorkload> errands;
+    private final List<ClientWorkload> workloads;
     private int node;
 
     ClusterClient(ClusterClients clients, int number, int node, SplittableRandom random) {
@@ -40,7 +40,7 @@ final class ClusterClient {
         this.random = random;
         this.reader = new KeyReader(clients, name, false);
         this.writer = new KeyWriter(clients, name, random, reader);
-        this.errands = List.of(
+        this.workloads = List.of(
                 clients.expiring(number),
                 clients.lock(number, name),
                 clients.limiter(),
@@ -58,7 +58,7 @@ final class ClusterClient {
             } catch (IOException e) {
                 // Try the next node.
             } catch (AssertionError | RuntimeException e) {
-                clients.complain(name + " at node " + node + ": " + e);
+                clients.reportViolation(name + " at node " + node + ": " + e);
             }
             node = clients.anyNode(random);
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
@@ -69,18 +69,18 @@ final class ClusterClient {
     private boolean act(Connections at) throws IOException {
         clients.activity().lock();
         try {
-            boolean goesOn = step(at);
-            if (!goesOn && !clients.isClosed()) { // a write that a node accepts even without a leader
+            boolean available = step(at);
+            if (!available && !clients.isClosed()) { // a write that a node accepts even without a leader
                 boolean unused = writePlain(at);
             }
-            return goesOn;
+            return available;
         } finally {
             clients.activity().unlock();
         }
     }
 
     private boolean step(Connections at) throws IOException {
-        for (ClientWorkload errand : errands) {
+        for (ClientWorkload errand : workloads) {
             if (!errand.run(at, random)) {
                 return false;
             }
@@ -106,7 +106,7 @@ final class ClusterClient {
             return writer.delete(history, at);
         } else if (what < 14) {
             return writer.replace(history, at);
-        } else if (random.nextInt(clients.losesAnswers() ? 1 : LOST_ANSWER) == 0) {
+        } else if (random.nextInt(clients.dropsResponses() ? 1 : LOST_RESPONSE) == 0) {
             return writer.putOnce(history, node, repeated);
         }
         boolean atAll = random.nextInt(CONSISTENCY_ALL_ONE_IN / 10) == 0
@@ -122,7 +122,11 @@ final class ClusterClient {
 
     private boolean writePlain(Connections at) throws IOException {
         return clients.plain()
-                .write(at.web(), at.node(), random.nextInt(4) == 0, request -> clients.insist(request, random));
+                .write(
+                        at.web(),
+                        at.node(),
+                        random.nextInt(4) == 0,
+                        request -> clients.retryUntilResponse(request, random));
     }
 
     private boolean read(KeyHistory history, Connections at, int how) throws IOException {

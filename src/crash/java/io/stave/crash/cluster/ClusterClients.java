@@ -8,8 +8,8 @@ import io.stave.crash.check.RateLimitHistory;
 import io.stave.crash.check.SlotVersions;
 import io.stave.crash.cluster.ClientWorkload.Connections;
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
  * A set of HTTP and Redis clients that share a few keys and record their histories. They periodically move to new keys
- * to keep histories short. Violations that they detect themselves are in {@link #complaints}.
+ * to keep histories short. Violations that they detect themselves are in {@link #clientViolations}.
  */
 final class ClusterClients implements AutoCloseable {
 
@@ -56,7 +56,7 @@ final class ClusterClients implements AutoCloseable {
     private final List<InetSocketAddress> redis;
     private final ConcurrentMap<String, KeyHistory> histories = new ConcurrentHashMap<>();
     private final ConcurrentMap<String, SlotVersions> versions = new ConcurrentHashMap<>();
-    private final ConcurrentMap<String, Long> complaints = new ConcurrentHashMap<>();
+    private final ConcurrentMap<String, Long> clientViolations = new ConcurrentHashMap<>();
     private final List<LockHistory> locks = List.of(new LockHistory(), new LockHistory());
     private final ConcurrentMap<Integer, RateLimitHistory> allowances = new ConcurrentHashMap<>();
     private final boolean scripts;
@@ -70,7 +70,7 @@ final class ClusterClients implements AutoCloseable {
     private final long beginning = System.nanoTime();
     final AtomicLong reads = new AtomicLong();
     final AtomicLong writes = new AtomicLong();
-    final AtomicLong unanswered = new AtomicLong();
+    final AtomicLong withoutResponse = new AtomicLong();
 
     /** Each client holds the read lock during an operation. */
     private final ReadWriteLock activity = new ReentrantReadWriteLock(true);
@@ -88,8 +88,8 @@ final class ClusterClients implements AutoCloseable {
     /** Whether these clients are the only load on the cluster. */
     private volatile boolean alone = true;
 
-    private volatile boolean rests;
-    private volatile boolean losesAnswers;
+    private volatile boolean throttled;
+    private volatile boolean dropsResponses;
     private volatile boolean closed;
 
     /** The latest start time of any acknowledged write. Guarded by this. */
@@ -154,32 +154,32 @@ final class ClusterClients implements AutoCloseable {
     }
 
     /** Turns throttling on or off. It leaves the CPUs to nodes that are starting. */
-    void rest(boolean now) {
-        rests = now;
+    void throttle(boolean now) {
+        throttled = now;
     }
 
     /** The maximum pause between two requests of a client. */
     int longestPauseMicros() {
-        return rests ? 200_000 : alone ? 4_000 : 50_000;
+        return throttled ? 200_000 : alone ? 4_000 : 50_000;
     }
 
     /** Sets whether clients often disconnect before the response and resend the request. */
-    void loseAnswers(boolean often) {
-        losesAnswers = often;
+    void dropResponses(boolean often) {
+        dropsResponses = often;
     }
 
-    boolean losesAnswers() {
-        return losesAnswers;
+    boolean dropsResponses() {
+        return dropsResponses;
     }
 
     /** A node without a replica forwards reads and does not report the other node's lag. */
     boolean isLagWhole() {
-        return cluster.hasAllEverywhere();
+        return cluster.isFullyReplicated();
     }
 
     /** A write at {@code all} does not wait for a replica that was just dropped but may still serve reads. */
-    boolean keepsItsReplicas(int node) {
-        return cluster.hasAllEverywhere() && !cluster.node(node).isLeaving;
+    boolean keepsReplicas(int node) {
+        return cluster.isFullyReplicated() && !cluster.node(node).isLeaving;
     }
 
     boolean isClosed() {
@@ -214,7 +214,7 @@ final class ClusterClients implements AutoCloseable {
     private ServerConnection connect(int node, boolean overHttp) throws IOException {
         ServerConnection connection =
                 new ServerConnection((overHttp ? http : redis).get(node), overHttp, TIMEOUT_MILLIS);
-        connection.listener(watches.get(node)::judge);
+        connection.listener(watches.get(node)::check);
         return connection.logIn(cluster.token());
     }
 
@@ -228,17 +228,17 @@ final class ClusterClients implements AutoCloseable {
     }
 
     /** When the TTL of a just-acknowledged write starts. With an earlier release, it starts at the request. */
-    private long lifeBegins(long asked) {
-        return scripts ? StallDetector.answered(asked) : asked;
+    private long ttlStart(long asked) {
+        return scripts ? StallDetector.earliestArrival(asked) : asked;
     }
 
     ClientWorkload expiring(int client) {
-        return new ExpiringKey.Writer(EXPIRING + client + "-", expired::add, this::lifeBegins);
+        return new ExpiringKey.Writer(EXPIRING + client + "-", expired::add, this::ttlStart);
     }
 
     ClientWorkload lock(int client, String name) {
         int which = client % LOCKS;
-        return new LockWorkload("{lock-" + which + "}", locks.get(which), name, scripts, this::lifeBegins);
+        return new LockWorkload("{lock-" + which + "}", locks.get(which), name, scripts, this::ttlStart);
     }
 
     ClientWorkload follower(int client) {
@@ -252,16 +252,16 @@ final class ClusterClients implements AutoCloseable {
     }
 
     /** Retries a request on random nodes until it gets a response. */
-    Answer insist(Request request, SplittableRandom random) throws IOException {
+    Response retryUntilResponse(Request request, SplittableRandom random) throws IOException {
         while (!closed) {
             int node = anyNode(random);
             try (ServerConnection server = connect(node, true)) {
                 if (random.nextBoolean()) {
-                    server.leaveAfter(request, request.length(), random);
+                    server.disconnectAfter(request, request.length(), random);
                 } else {
-                    Answer answer = server.call(request);
-                    if (answer.isDone() || answer.isUnmet()) {
-                        return answer;
+                    Response response = server.call(request);
+                    if (response.isDone() || response.isUnmet()) {
+                        return response;
                     }
                 }
             } catch (IOException e) {
@@ -273,10 +273,10 @@ final class ClusterClients implements AutoCloseable {
     }
 
     /** Checks the response to a cross-slot request: once the data is sharded, all nodes must reject it. */
-    void spanned(Answer answer, long start) {
-        if (answer.isCrossSlot()) {
+    void spanned(Response response, long start) {
+        if (response.isCrossSlot()) {
             divided = Math.min(divided, System.nanoTime());
-        } else if (answer.status() == 200 && divided != KeyHistory.NEVER && start - divided > SPREAD_NANOS) {
+        } else if (response.status() == 200 && divided != KeyHistory.NEVER && start - divided > SPREAD_NANOS) {
             throw new AssertionError("a cross-slot write succeeded although there are several shards");
         }
     }
@@ -294,11 +294,11 @@ final class ClusterClients implements AutoCloseable {
                     history.add(begun);
                     try (ServerConnection server =
                             new ServerConnection(http.get(node), true, TIMEOUT_MILLIS).logIn(cluster.token())) {
-                        Answer answer =
+                        Response response =
                                 server.call(server.put(history.key(), bytes, Long.MAX_VALUE, random.nextBoolean()));
-                        history.end(begun, KeyWriter.ended(begun, answer, System.nanoTime()));
+                        history.end(begun, KeyWriter.ended(begun, response, System.nanoTime()));
                     } catch (IOException e) {
-                        unanswered.incrementAndGet(); // The outcome is unknown.
+                        withoutResponse.incrementAndGet(); // The outcome is unknown.
                     }
                 },
                 "uploader");
@@ -343,18 +343,18 @@ final class ClusterClients implements AutoCloseable {
         return List.copyOf(histories.values());
     }
 
-    void complain(String what) {
-        complaints.merge(what, 1L, Long::sum);
+    void reportViolation(String what) {
+        clientViolations.merge(what, 1L, Long::sum);
     }
 
     /** The incorrect server behaviour that clients have observed. */
-    Map<String, Long> complaints() {
-        return complaints;
+    Map<String, Long> clientViolations() {
+        return clientViolations;
     }
 
     /** Waits for an acknowledged write that started after the given time. Returns false on timeout. */
-    synchronized boolean awaitWrite(long after, long patienceMillis) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(patienceMillis);
+    synchronized boolean awaitWrite(long after, long timeoutMillis) throws InterruptedException {
+        long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         while (latest < after) {
             long left = deadline - System.nanoTime();
             if (left <= 0) {
@@ -395,7 +395,7 @@ final class ClusterClients implements AutoCloseable {
                     plainToo = true;
                 }
             } catch (AssertionError e) { // a finding, but the run continues
-                complain("final read, node " + node + ": " + e.getMessage());
+                reportViolation("final read, node " + node + ": " + e.getMessage());
                 plainToo = found == keys.size();
                 found = Math.min(found + 1, keys.size());
             } catch (IOException e) {

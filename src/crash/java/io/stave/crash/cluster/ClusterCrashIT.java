@@ -81,13 +81,13 @@ class ClusterCrashIT {
     }
 
     /** Runs a scenario and returns its findings. It gets its own network and disks if possible. */
-    private String run(boolean isWanted, String... settings) throws Exception {
-        String obstacle = Scenarios.obstacle();
-        if (obstacle != null) {
-            System.out.println("SKIPPED: partitions, power cuts and full disks, because " + obstacle);
+    private String run(boolean violationExpected, String... settings) throws Exception {
+        String skipReason = Scenarios.skipReason();
+        if (skipReason != null) {
+            System.out.println("SKIPPED: partitions, power cuts and full disks, because " + skipReason);
         }
         List<String> all = new ArrayList<>(List.of("seed=" + seed));
         all.addAll(List.of(settings));
-        return Scenarios.run(ClusterScenario.class, obstacle == null, isWanted, minutes, all);
+        return Scenarios.run(ClusterScenario.class, skipReason == null, violationExpected, minutes, all);
     }
 }

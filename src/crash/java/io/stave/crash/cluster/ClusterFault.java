@@ -12,52 +12,52 @@ import java.util.concurrent.TimeUnit;
 enum ClusterFault {
     KILL_LEADER(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.kill(cluster.leader());
         }
     },
     KILL_FOLLOWER(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.kill(follower(cluster, random));
         }
     },
     KILL_MAJORITY(false, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.kill(cluster.leader(), follower(cluster, random));
         }
     },
     KILL_ALL(false, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.kill(0, 1, 2);
         }
     },
     /** The leader is paused until another is elected, and resumes with requests queued. */
     PAUSE_LEADER(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.pause(cluster.leader());
         }
     },
     PAUSE_FOLLOWER(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.pause(follower(cluster, random));
         }
     },
     /** The leader is partitioned from both peers but not from its clients. */
     CUT_OFF_LEADER(true, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.isolate(cluster.leader());
         }
     },
     /** Each node reaches a majority, but no two reach the same one. */
     CUT_ONE_LINK(true, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int leader = cluster.leader();
             int other = follower(cluster, random);
             cluster.cut(leader, other);
@@ -67,7 +67,7 @@ enum ClusterFault {
     /** A partitioned node accepts plain writes as hand-offs and delivers them later, even after a kill. */
     HAND_OFF(true, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int node = random.nextInt(TestCluster.NODES);
             String key = "handed-off-" + random.nextInt(Integer.MAX_VALUE);
             cluster.isolate(node);
@@ -82,7 +82,7 @@ enum ClusterFault {
     /** A one-way partition between the leader and one or both peers, in either direction. */
     CUT_ONE_WAY(true, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int leader = cluster.leader();
             boolean sends = random.nextBoolean();
             for (int i = 1 + random.nextInt(2); i < TestCluster.NODES; i++) {
@@ -93,7 +93,7 @@ enum ClusterFault {
     },
     FLAPPING_NETWORK(true, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             for (int i = 0; i < 5; i++) {
                 cluster.isolate(random.nextInt(TestCluster.NODES));
                 TimeUnit.MILLISECONDS.sleep(random.nextInt(50, 600));
@@ -104,27 +104,27 @@ enum ClusterFault {
     },
     SLOW_NETWORK(true, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.slowNetwork(cluster.leader(), random.nextInt(500, 5_000));
         }
     },
     /** A node loses its unsynced data. */
     POWER_CUT_OF_ONE(true, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.cutPower(random.nextInt(TestCluster.NODES));
         }
     },
     POWER_CUT_OF_ALL(false, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.cutPower(0, 1, 2);
         }
     },
     /** The node with the newest data is paused while another loses its unsynced data. */
     POWER_CUT_DURING_PAUSE(false, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int leader = cluster.leader();
             int other = follower(cluster, random);
             boolean first = random.nextBoolean();
@@ -139,7 +139,7 @@ enum ClusterFault {
      */
     START_IN_ANY_ORDER(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int late = random.nextInt(TestCluster.NODES);
             cluster.kill(0, 1, 2);
             int first = (late + 1) % TestCluster.NODES;
@@ -154,7 +154,7 @@ enum ClusterFault {
     /** Each node in turn shuts down gracefully and restarts. */
     ROLLING_RESTART(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             for (int node = 0; node < TestCluster.NODES; node++) {
                 cluster.stop(node);
                 cluster.heal();
@@ -168,7 +168,7 @@ enum ClusterFault {
      */
     UPGRADE(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             for (int node = 0; node < TestCluster.NODES; node++) {
                 cluster.stop(node);
                 cluster.upgrade(node);
@@ -185,7 +185,7 @@ enum ClusterFault {
     /** A node returns at its old address with an empty disk. */
     EMPTY_DISK(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int node = follower(cluster, random);
             cluster.kill(node);
             cluster.wipe(node);
@@ -193,10 +193,10 @@ enum ClusterFault {
         }
     },
     /** A shard is split, and a node dies before, during or after the split. */
-    DIVIDE(true, false) {
+    SPLIT_SHARD(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
-            cluster.operator.divideFurther(1);
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.operator.splitFurther(1);
             TimeUnit.MILLISECONDS.sleep(random.nextInt(5_000));
             cluster.kill(random.nextInt(TestCluster.NODES));
         }
@@ -204,7 +204,7 @@ enum ClusterFault {
     /** A node is removed and rejoins with an empty disk. */
     REMOVE_AND_ADD(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int node = random.nextInt(TestCluster.NODES);
             cluster.operator.remove(node);
             cluster.kill(node);
@@ -216,23 +216,23 @@ enum ClusterFault {
     /** Two more nodes join and are removed again, while others are partitioned, paused or killed. */
     GROW_AND_SHRINK(true, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.operator.grow();
-            strikeAnother(cluster, random);
+            injectIntoAnother(cluster, random);
             cluster.awaitMembers();
-            strikeAnother(cluster, random);
+            injectIntoAnother(cluster, random);
             cluster.awaitMembers();
             cluster.operator.shrink();
-            strikeAnother(cluster, random);
+            injectIntoAnother(cluster, random);
             cluster.operator.awaitShrunk();
         }
 
-        private void strikeAnother(TestCluster cluster, SplittableRandom random)
+        private void injectIntoAnother(TestCluster cluster, SplittableRandom random)
                 throws IOException, InterruptedException {
             TimeUnit.MILLISECONDS.sleep(random.nextInt(5_000));
             List<ClusterFault> others =
                     List.of(KILL_LEADER, KILL_FOLLOWER, PAUSE_LEADER, CUT_OFF_LEADER, POWER_CUT_OF_ONE);
-            others.get(random.nextInt(others.size())).strike(cluster, random);
+            others.get(random.nextInt(others.size())).inject(cluster, random);
             cluster.awaitWrite();
             cluster.heal();
         }
@@ -240,7 +240,7 @@ enum ClusterFault {
     /** A node joins with an empty disk, and the leader dies during the snapshot transfer. */
     KILL_DURING_SNAPSHOT(false, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int leader = cluster.leader();
             int node = (leader + random.nextInt(1, TestCluster.NODES)) % TestCluster.NODES;
             cluster.kill(node);
@@ -256,7 +256,7 @@ enum ClusterFault {
      */
     DAMAGED_FILE(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int node = random.nextInt(TestCluster.NODES);
             cluster.kill(node);
             cluster.damage(node, random);
@@ -269,23 +269,23 @@ enum ClusterFault {
     },
     FULL_DISK(true, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             cluster.fill(random.nextInt(TestCluster.NODES));
         }
     },
     /** Clients disconnect before the response and resend the request, while the leader dies. */
-    LOST_ANSWERS(true, false) {
+    LOST_RESPONSES(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
-            cluster.loseAnswers();
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+            cluster.dropResponses();
             cluster.awaitWrite();
             cluster.kill(cluster.leader());
         }
     },
     /** The leader dies during the upload of a multi-megabyte value. */
-    LONG_UPLOAD(true, false) {
+    LARGE_UPLOAD(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int leader = cluster.leader();
             Thread upload = cluster.upload(random.nextInt(TestCluster.NODES), random.split());
             TimeUnit.MILLISECONDS.sleep(random.nextInt(800));
@@ -296,7 +296,7 @@ enum ClusterFault {
     /** A node takes a backup while another one dies. */
     BACKUP(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int node = random.nextInt(TestCluster.NODES);
             cluster.kill((node + random.nextInt(1, TestCluster.NODES)) % TestCluster.NODES);
             cluster.backUp(node);
@@ -305,7 +305,7 @@ enum ClusterFault {
     /** One node's clock, often the leader's, jumps forward or back by hours. */
     CLOCK_JUMP(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int node = random.nextBoolean() ? cluster.leader() : random.nextInt(TestCluster.NODES);
             cluster.turnOn(node, FaultSwitches.CLOCK, random.nextInt(-10_000_000, 10_000_000));
         }
@@ -313,7 +313,7 @@ enum ClusterFault {
     /** Every fsync on the leader takes seconds, until another node becomes leader. */
     SLOW_DISK(true, false) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int leader = cluster.leader();
             cluster.turnOn(leader, FaultSwitches.SLOW_DISK, random.nextInt(4_000, 10_000));
             cluster.awaitLeaderOtherThan(leader);
@@ -322,7 +322,7 @@ enum ClusterFault {
     /** An fsync fails on the leader, and the unsynced data is lost. */
     FAILING_DISK(true, true) {
         @Override
-        void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
+        void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int leader = cluster.leader();
             cluster.turnOn(leader, FaultSwitches.FAILING_DISK, 1);
             cluster.awaitWrite();
@@ -331,17 +331,17 @@ enum ClusterFault {
     };
 
     /** Whether writes must keep succeeding. */
-    final boolean writesGoOn;
+    final boolean writesContinue;
 
     /** Whether the fault needs the test's own disks and network. */
-    final boolean needsMachines;
+    final boolean needsNamespaces;
 
-    ClusterFault(boolean writesGoOn, boolean needsMachines) {
-        this.writesGoOn = writesGoOn;
-        this.needsMachines = needsMachines;
+    ClusterFault(boolean writesContinue, boolean needsNamespaces) {
+        this.writesContinue = writesContinue;
+        this.needsNamespaces = needsNamespaces;
     }
 
-    abstract void strike(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException;
+    abstract void inject(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException;
 
     private static int follower(TestCluster cluster, SplittableRandom random) throws InterruptedException {
         return (cluster.leader() + random.nextInt(1, TestCluster.NODES)) % TestCluster.NODES;

@@ -13,10 +13,10 @@ import io.stave.crash.check.KeyHistory.Operation;
 import io.stave.crash.check.LockHistory;
 import io.stave.crash.check.RateLimitHistory;
 import io.stave.crash.check.SlotVersions;
-import io.stave.crash.cluster.PlainWrites.Fate;
+import io.stave.crash.cluster.PlainWrites.ExpectedState;
 import io.stave.crash.support.KnownErrors;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import io.stave.server.service.Value;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -36,22 +36,22 @@ import org.junit.jupiter.api.function.Executable;
 /** Tests the client-side checkers other than key histories, with both valid and violating responses. */
 class ClusterGuaranteesTest {
 
-    private static final Answer OK = new Answer(200, null);
+    private static final Response OK = new Response(200, null);
 
-    private static void breaks(Executable answers) {
-        AssertionError unused = assertThrows(AssertionError.class, answers);
+    private static void assertViolation(Executable responses) {
+        AssertionError unused = assertThrows(AssertionError.class, responses);
     }
 
-    private static Answer text(String text) {
-        return new Answer(200, text.getBytes(ISO_8859_1));
+    private static Response text(String text) {
+        return new Response(200, text.getBytes(ISO_8859_1));
     }
 
-    private static Answer error(String code) {
-        return new Answer(KnownErrors.status(code), null, List.of(), code, Map.of());
+    private static Response error(String code) {
+        return new Response(KnownErrors.status(code), null, List.of(), code, Map.of());
     }
 
-    private static Answer version(long version) {
-        return new Answer(200, null, List.of(), "", Map.of("etag", "\"" + version + "\""));
+    private static Response version(long version) {
+        return new Response(200, null, List.of(), "", Map.of("etag", "\"" + version + "\""));
     }
 
     private static long seconds(double seconds) {
@@ -66,76 +66,81 @@ class ClusterGuaranteesTest {
         versions.wrote("b", 3, 13, 10);
         versions.wrote("a", 4, 12, 11); // the two were concurrent
         versions.read("a", 1, 10, 0);
-        breaks(() -> versions.wrote("a", 5, 13, versions.highest()));
-        breaks(() -> versions.read("a", 1, 10, versions.highest("a")));
-        breaks(() -> versions.read("a", 6, 12, 0));
-        breaks(() -> versions.read("a", 4, 20, 0));
+        assertViolation(() -> versions.wrote("a", 5, 13, versions.highest()));
+        assertViolation(() -> versions.read("a", 1, 10, versions.highest("a")));
+        assertViolation(() -> versions.read("a", 6, 12, 0));
+        assertViolation(() -> versions.read("a", 4, 20, 0));
     }
 
     @Test
     void checkerRejectsRateLimitPermitGrantedTwice() {
         RateLimitHistory allowance = new RateLimitHistory();
         long first = allowance.ask();
-        allowance.answered(2, allowance.ask()); // the two were concurrent
-        allowance.answered(1, first);
+        allowance.checkResponse(2, allowance.ask()); // the two were concurrent
+        allowance.checkResponse(1, first);
         long before = allowance.ask();
-        breaks(() -> allowance.answered(2, 0));
-        breaks(() -> allowance.answered(4, before));
+        assertViolation(() -> allowance.checkResponse(2, 0));
+        assertViolation(() -> allowance.checkResponse(4, before));
         allowance.refused();
-        breaks(() -> allowance.answered(3, before));
-        breaks(() -> allowance.answered(0, allowance.ask()));
+        assertViolation(() -> allowance.checkResponse(3, before));
+        assertViolation(() -> allowance.checkResponse(0, allowance.ask()));
     }
 
     @Test
     void checkerRejectsOverlappingLockHolders() {
         LockHistory lock = new LockHistory();
         lock.taken("first", 0, seconds(1), seconds(3), 10);
-        breaks(() -> lock.taken("second", seconds(2), seconds(2.5), seconds(4.5), 11));
+        assertViolation(() -> lock.taken("second", seconds(2), seconds(2.5), seconds(4.5), 11));
         lock.taken("first", seconds(1.5), seconds(2), seconds(4), 12);
-        breaks(() -> lock.taken("second", seconds(3), seconds(3.5), seconds(5.5), 13));
+        assertViolation(() -> lock.taken("second", seconds(3), seconds(3.5), seconds(5.5), 13));
         lock.released("first", seconds(2.5));
         lock.taken("second", seconds(2.4), seconds(2.6), seconds(4.6), 14);
         lock.used("second", seconds(3), 14);
-        breaks(() -> lock.used("first", seconds(3), 12));
-        breaks(() -> lock.taken("third", seconds(5), seconds(5.1), seconds(7.1), 13));
+        assertViolation(() -> lock.used("first", seconds(3), 12));
+        assertViolation(() -> lock.taken("third", seconds(5), seconds(5.1), seconds(7.1), 13));
     }
 
     @Test
     void checkerRejectsKeysThatExpireEarlyOrLate() {
         ExpiringKey key = new ExpiringKey("key", 0, seconds(1));
-        breaks(() -> new ExpiringKey("early", 0, seconds(1)).seen(false, seconds(0.4), seconds(0.45)));
+        assertViolation(() -> new ExpiringKey("early", 0, seconds(1)).seen(false, seconds(0.4), seconds(0.45)));
         for (int millis = 40; millis <= 1_240; millis += 50) {
             assertTrue(key.seen(true, seconds(millis / 1e3), seconds(millis / 1e3 + 0.01)));
         }
-        breaks(() -> key.seen(true, seconds(1.3), seconds(1.31)));
+        assertViolation(() -> key.seen(true, seconds(1.3), seconds(1.31)));
         ExpiringKey other = new ExpiringKey("other", 0, seconds(1));
         assertTrue(other.seen(true, seconds(1.2), seconds(1.21)));
         assertTrue(other.seen(true, seconds(2), seconds(2.01)), "the shard may have had no leader meanwhile");
         assertTrue(other.seen(false, seconds(2.1), seconds(2.11)));
-        breaks(() -> other.seen(true, seconds(2.12), seconds(2.13)));
+        assertViolation(() -> other.seen(true, seconds(2.12), seconds(2.13)));
     }
 
     @Test
     void responseToWriteAtLevelOneDeterminesExpectedKeyState() {
-        assertEquals(Fate.THERE, PlainWrites.fate(OK, false));
-        assertEquals(Fate.ABSENT, PlainWrites.fate(OK, true));
-        assertEquals(Fate.ABSENT, PlainWrites.fate(error("UNAVAILABLE"), false));
-        assertEquals(Fate.THERE, PlainWrites.fate(error("UNAVAILABLE"), true));
-        assertEquals(Fate.SOON_THERE, PlainWrites.fate(new Answer(202, null), false));
-        assertEquals(Fate.UNKNOWN, PlainWrites.fate(error(KnownErrors.UNKNOWN), true));
-        assertTrue(Fate.SOON_THERE.holds(true) && Fate.SOON_ABSENT.holds(false) && Fate.UNKNOWN.holds(false));
-        assertFalse(Fate.THERE.holds(false) || Fate.ABSENT.holds(true) || Fate.SOON_ABSENT.holds(true));
-        assertFalse(Fate.THERE.mayWait() || Fate.ABSENT.mayWait());
+        assertEquals(ExpectedState.PRESENT, PlainWrites.expectedState(OK, false));
+        assertEquals(ExpectedState.ABSENT, PlainWrites.expectedState(OK, true));
+        assertEquals(ExpectedState.ABSENT, PlainWrites.expectedState(error("UNAVAILABLE"), false));
+        assertEquals(ExpectedState.PRESENT, PlainWrites.expectedState(error("UNAVAILABLE"), true));
+        assertEquals(ExpectedState.EVENTUALLY_PRESENT, PlainWrites.expectedState(new Response(202, null), false));
+        assertEquals(ExpectedState.UNKNOWN, PlainWrites.expectedState(error(KnownErrors.UNKNOWN), true));
+        assertTrue(ExpectedState.EVENTUALLY_PRESENT.holds(true)
+                && ExpectedState.EVENTUALLY_ABSENT.holds(false)
+                && ExpectedState.UNKNOWN.holds(false));
+        assertFalse(ExpectedState.PRESENT.holds(false)
+                || ExpectedState.ABSENT.holds(true)
+                || ExpectedState.EVENTUALLY_ABSENT.holds(true));
+        assertFalse(ExpectedState.PRESENT.mayWait() || ExpectedState.ABSENT.mayWait());
     }
 
     @Test
     void checkerAcceptsLostHandOffOnlyIfItsKeyIsListedAsRejected() {
-        Map<String, Fate> told = Map.of("put", Fate.SOON_THERE, "delete", Fate.SOON_ABSENT);
+        Map<String, ExpectedState> expected =
+                Map.of("put", ExpectedState.EVENTUALLY_PRESENT, "delete", ExpectedState.EVENTUALLY_ABSENT);
         Set<String> unchanged = Set.of("delete");
-        assertEquals(Map.of(), PlainWrites.wrong(told, Set.of("put"), refused()));
-        assertEquals(Map.of(), PlainWrites.wrong(told, unchanged, refused("put", "delete")));
-        assertEquals(told, PlainWrites.wrong(told, unchanged, refused("old", "older")));
-        Map<String, Fate> acknowledged = Map.of("put", Fate.THERE);
+        assertEquals(Map.of(), PlainWrites.wrong(expected, Set.of("put"), refused()));
+        assertEquals(Map.of(), PlainWrites.wrong(expected, unchanged, refused("put", "delete")));
+        assertEquals(expected, PlainWrites.wrong(expected, unchanged, refused("old", "older")));
+        Map<String, ExpectedState> acknowledged = Map.of("put", ExpectedState.PRESENT);
         assertEquals(acknowledged, PlainWrites.wrong(acknowledged, Set.of(), refused("put")));
         Map<String, Boolean> overtaken = Map.of("late", true, "perhaps-applied", false);
         assertEquals(Set.of(), PlainWrites.unlisted(overtaken, refused("late")));
@@ -151,9 +156,9 @@ class ClusterGuaranteesTest {
         NavigableSet<String> found = new TreeSet<>();
         PlainWrites.addPage(text("[{\"key\":\"a\"},{\"key\":\"c\"}]"), found);
         PlainWrites.addPage(text("[{\"key\":\"d\"}]"), found);
-        breaks(() -> PlainWrites.addPage(text("[{\"key\":\"d\"}]"), found));
-        breaks(() -> PlainWrites.addPage(text("[{\"key\":\"b\"}]"), found));
-        breaks(() -> PlainWrites.addPage(text("[{\"key\":\"f\"},{\"key\":\"e\"}]"), found));
+        assertViolation(() -> PlainWrites.addPage(text("[{\"key\":\"d\"}]"), found));
+        assertViolation(() -> PlainWrites.addPage(text("[{\"key\":\"b\"}]"), found));
+        assertViolation(() -> PlainWrites.addPage(text("[{\"key\":\"f\"},{\"key\":\"e\"}]"), found));
     }
 
     @Test
@@ -161,7 +166,7 @@ class ClusterGuaranteesTest {
         assertEquals(Set.of(0, 1, 2), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "8 aa")));
         assertEquals(Set.of(0, 1), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "6 bb")));
         assertEquals(Set.of(), ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "8 bb", 2, "9 cc")));
-        breaks(() -> ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "7 bb")));
+        assertViolation(() -> ReplicaComparison.equal(1, Map.of(0, "7 aa", 1, "7 aa", 2, "7 bb")));
     }
 
     @Test
@@ -170,16 +175,16 @@ class ClusterGuaranteesTest {
         assertEquals(List.of(), violationsOfBackup("2", "2"));
         assertFalse(violationsOfBackup("0", "0").isEmpty());
         assertFalse(violationsOfBackup("3", "3").isEmpty());
-        breaks(() -> violationsOfBackup("1", "2"));
+        assertViolation(() -> violationsOfBackup("1", "2"));
         Map<String, Value> backup = Map.of("old", value("1"));
         ClusterBackup.requireAll(Set.of("old"), backup::get);
-        breaks(() -> ClusterBackup.requireAll(Set.of("old", "older"), backup::get));
+        assertViolation(() -> ClusterBackup.requireAll(Set.of("old", "older"), backup::get));
     }
 
     @Test
     void checkerRejectsExpiredKeyInALaterListing() {
         ExpiringKey.requireGone(Set.of("gone"), Set.of("alive"));
-        breaks(() -> ExpiringKey.requireGone(Set.of("gone"), Set.of("alive", "gone")));
+        assertViolation(() -> ExpiringKey.requireGone(Set.of("gone"), Set.of("alive", "gone")));
     }
 
     /** A key pair is set to 1 before a backup, to 2 during it and to 3 after it. */
@@ -200,21 +205,21 @@ class ClusterGuaranteesTest {
     @Test
     void checkerRejectsDifferentResponseToARetriedRequest() {
         Request request = Request.http("PUT", "key", "value", "Idempotency-Key: 1");
-        RepeatedRequests.judge(request, version(5), version(5), false);
-        RepeatedRequests.judge(request, version(5), error("IDEMPOTENCY_KEY_REUSED"), true);
-        breaks(() -> RepeatedRequests.judge(request, version(5), version(6), false));
-        breaks(() -> RepeatedRequests.judge(request, version(5), new Answer(412, null), false));
-        breaks(() -> RepeatedRequests.judge(request, version(5), version(5), true));
+        RepeatedRequests.check(request, version(5), version(5), false);
+        RepeatedRequests.check(request, version(5), error("IDEMPOTENCY_KEY_REUSED"), true);
+        assertViolation(() -> RepeatedRequests.check(request, version(5), version(6), false));
+        assertViolation(() -> RepeatedRequests.check(request, version(5), new Response(412, null), false));
+        assertViolation(() -> RepeatedRequests.check(request, version(5), version(5), true));
     }
 
     @Test
     void checkerRejectsPipelineExecutedOutOfOrder() {
-        Answer nothing = new Answer(404, null);
-        Pipeline.judge(List.of(OK, text("1"), OK, text("2"), OK, nothing), "1", "2");
-        Pipeline.judge(List.of(OK, text("1"), error("UNAVAILABLE"), text("1"), OK, nothing), "1", "2");
-        breaks(() -> Pipeline.judge(List.of(OK, nothing, OK, text("2"), OK, nothing), "1", "2"));
-        breaks(() -> Pipeline.judge(List.of(OK, text("2"), OK, text("2"), OK, nothing), "1", "2"));
-        breaks(() -> Pipeline.judge(List.of(OK, text("1"), OK, text("2"), OK, text("2")), "1", "2"));
+        Response nothing = new Response(404, null);
+        Pipeline.check(List.of(OK, text("1"), OK, text("2"), OK, nothing), "1", "2");
+        Pipeline.check(List.of(OK, text("1"), error("UNAVAILABLE"), text("1"), OK, nothing), "1", "2");
+        assertViolation(() -> Pipeline.check(List.of(OK, nothing, OK, text("2"), OK, nothing), "1", "2"));
+        assertViolation(() -> Pipeline.check(List.of(OK, text("2"), OK, text("2"), OK, nothing), "1", "2"));
+        assertViolation(() -> Pipeline.check(List.of(OK, text("1"), OK, text("2"), OK, text("2")), "1", "2"));
     }
 
     @Test
@@ -224,18 +229,18 @@ class ClusterGuaranteesTest {
         Request atAll = Request.http("PUT", "key", "", "X-Consistency-Level: all");
         long start = System.nanoTime();
         for (int i = 0; i < 600; i++) {
-            watch.heard(start + seconds(i / 10.0));
+            watch.probeSucceeded(start + seconds(i / 10.0));
         }
-        watch.judge(request, OK, start, start + seconds(20));
-        watch.judge(atAll, OK, start, start + seconds(40));
-        watch.judge(request, error("UNAVAILABLE"), start, start + seconds(10));
-        breaks(() -> watch.judge(request, OK, start, start + seconds(24)));
-        breaks(() -> watch.judge(request, null, start, start + seconds(24)));
-        breaks(() -> watch.judge(atAll, OK, start, start + seconds(44)));
-        breaks(() -> watch.judge(request, error("UNAVAILABLE"), start, start + seconds(14)));
-        watch.heard(start + seconds(90)); // it was paused for half a minute
-        watch.judge(request, OK, start + seconds(50), start + seconds(95));
-        breaks(() -> watch.judge(request, OK, start + seconds(20), start + seconds(91)));
+        watch.check(request, OK, start, start + seconds(20));
+        watch.check(atAll, OK, start, start + seconds(40));
+        watch.check(request, error("UNAVAILABLE"), start, start + seconds(10));
+        assertViolation(() -> watch.check(request, OK, start, start + seconds(24)));
+        assertViolation(() -> watch.check(request, null, start, start + seconds(24)));
+        assertViolation(() -> watch.check(atAll, OK, start, start + seconds(44)));
+        assertViolation(() -> watch.check(request, error("UNAVAILABLE"), start, start + seconds(14)));
+        watch.probeSucceeded(start + seconds(90)); // it was paused for half a minute
+        watch.check(request, OK, start + seconds(50), start + seconds(95));
+        assertViolation(() -> watch.check(request, OK, start + seconds(20), start + seconds(91)));
     }
 
     @Test
@@ -244,15 +249,15 @@ class ClusterGuaranteesTest {
         Operation change = new Operation(Kind.CHANGE, 0, 2, 10, KeyHistory.NEVER, "client", false);
         Operation write = new Operation(Kind.WRITE, 0, 2, 10, KeyHistory.NEVER, "client", false);
         assertEquals(20, KeyWriter.ended(replace, OK, 20).end());
-        assertEquals(20, KeyWriter.ended(write, error(KnownErrors.UNKNOWN), 20).doubted());
+        assertEquals(20, KeyWriter.ended(write, error(KnownErrors.UNKNOWN), 20).unknownSince());
         assertEquals(null, KeyWriter.ended(write, error(KnownErrors.CROSS_SLOT), 20));
         assertEquals(
                 Kind.MISMATCH,
-                KeyWriter.ended(replace, new Answer(412, null), 20).kind());
+                KeyWriter.ended(replace, new Response(412, null), 20).kind());
         assertEquals(
                 new Operation(Kind.READ, 0, KeyHistory.ABSENT, 10, 20, "client", false),
-                KeyWriter.ended(change, new Answer(404, null), 20));
-        breaks(() -> KeyWriter.ended(write, new Answer(412, null), 20));
+                KeyWriter.ended(change, new Response(404, null), 20));
+        assertViolation(() -> KeyWriter.ended(write, new Response(412, null), 20));
     }
 
     /** The errors that the clients tolerate must be exactly those in the documentation's tables. */
@@ -270,8 +275,8 @@ class ClusterGuaranteesTest {
                         word));
         assertEquals(KnownErrors.UNKNOWN, KnownErrors.ofHttp(409, "409 {\"error\":\"OUTCOME_UNKNOWN\"}"));
         assertDoesNotThrow(() -> KnownErrors.ofRedis("-TRYAGAIN later"));
-        breaks(() -> KnownErrors.ofHttp(500, "500 {\"error\":\"INTERNAL_ERROR\"}"));
-        breaks(() -> KnownErrors.ofHttp(503, "503 {\"error\":\"CROSS_SLOT\"}"));
-        breaks(() -> KnownErrors.ofRedis("-ERR internal error"));
+        assertViolation(() -> KnownErrors.ofHttp(500, "500 {\"error\":\"INTERNAL_ERROR\"}"));
+        assertViolation(() -> KnownErrors.ofHttp(503, "503 {\"error\":\"CROSS_SLOT\"}"));
+        assertViolation(() -> KnownErrors.ofRedis("-ERR internal error"));
     }
 }

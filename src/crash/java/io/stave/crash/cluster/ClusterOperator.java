@@ -71,7 +71,7 @@ final class ClusterOperator {
     }
 
     /** Describes what the operator is waiting for and the cluster's state, to diagnose a stall. */
-    String sees() {
+    String describeState() {
         List<String> lines = new ArrayList<>();
         lines.add(begun.isDone() ? "the operator is idle" : "the operator waits for " + awaited);
         cluster.members().forEach(node -> lines.add("node " + node + (cluster.isReady(node) ? "" : " not") + " ready"));
@@ -106,7 +106,7 @@ final class ClusterOperator {
 
     /** Whether a node can be removed now. One that has lost data would rejoin automatically. */
     boolean mayLeave(int node) {
-        return isIdle() && cluster.members().contains(node) && node != cluster.spoilt();
+        return isIdle() && cluster.members().contains(node) && node != cluster.nodeWithDataLoss();
     }
 
     /** The number of shards. */
@@ -117,19 +117,19 @@ final class ClusterOperator {
     }
 
     /** Requests more shards, up to a maximum, without waiting. */
-    void divideFurther(int more) throws IOException {
+    void splitFurther(int more) throws IOException {
         ask(Math.min(MAX_SHARDS, Math.max(1, shards()) + more));
     }
 
     /** Requests {@code count} shards and waits until they exist. */
-    void divide(int count) throws IOException, InterruptedException {
+    void split(int count) throws IOException, InterruptedException {
         ask(count);
         await(count + " shards", () -> shards() >= count);
     }
 
     private void ask(int count) throws IOException {
         try (ClusterClient client = cluster.client(TestCluster.NO_NODE)) {
-            cluster.did(NodeEvent.DIVIDE);
+            cluster.recordEvent(NodeEvent.SPLIT_SHARD);
             client.split(count);
         }
     }
@@ -180,7 +180,7 @@ final class ClusterOperator {
     /** Removes a node from the cluster and waits for completion. */
     void remove(int which) throws InterruptedException {
         String name = cluster.name(which);
-        cluster.did(NodeEvent.REMOVE);
+        cluster.recordEvent(NodeEvent.REMOVE);
         await("node " + which + " to be removed", () -> {
             try (ClusterClient client = cluster.client(which)) {
                 return client.hasLeft(name) || client.remove(name);
@@ -229,7 +229,7 @@ final class ClusterOperator {
         TestNode node = cluster.node(which);
         String before = node.name();
         await("node " + which + " as a new member", () -> {
-            cluster.tend(which);
+            cluster.revive(which);
             return !node.name().equals(before) && cluster.isReady(which);
         });
     }
@@ -300,7 +300,8 @@ final class ClusterOperator {
                 throw new AssertionError(what, e);
             }
             if (cluster.isOverdue(start)) {
-                throw new AssertionError("timed out waiting for " + what + why + "\n" + sees() + cluster.output());
+                throw new AssertionError(
+                        "timed out waiting for " + what + why + "\n" + describeState() + cluster.output());
             }
             TimeUnit.MILLISECONDS.sleep(100);
         }

@@ -61,10 +61,10 @@ public final class ClusterScenario {
      * </ul>
      */
     public static void main(String[] arguments) throws Exception {
-        ClusterScenario trial = new ClusterScenario(arguments);
+        ClusterScenario scenario = new ClusterScenario(arguments);
         int exit = 1;
         try {
-            exit = trial.run();
+            exit = scenario.run();
         } catch (Throwable e) {
             e.printStackTrace(System.out);
         }
@@ -89,34 +89,34 @@ public final class ClusterScenario {
             cluster.found(false);
             cluster.clients(clients);
             clients.start();
-            ClusterChecker judge = new ClusterChecker(clients);
+            ClusterChecker checker = new ClusterChecker(clients);
             try {
                 cluster.awaitWrite();
                 if (steady > 0) {
                     clients.slowDown();
                     System.out.printf("%.0f requests per second%n", load.begin(steady, WARM_UP_SECONDS));
                 }
-                spoil(cluster, clients, load, judge, chosen(isolated));
+                injectFaults(cluster, clients, load, checker, chosen(isolated));
                 if (steady > 0) {
                     System.out.print(load.report());
-                    System.out.printf("%.0f requests per second at most%n", load.most(WARM_UP_SECONDS));
+                    System.out.printf("%.0f requests per second at most%n", load.maxThroughput(WARM_UP_SECONDS));
                 }
                 load.close();
                 clients.close();
-                if (judge.isContent()) {
-                    judge.judge(cluster.members(), clients.all());
+                if (checker.hasNoViolations()) {
+                    checker.check(cluster.members(), clients.all());
                     ReplicaComparison.run(cluster);
                 }
             } catch (AssertionError | IOException e) {
                 System.out.println(cluster.output());
-                report(cluster, judge);
+                report(cluster, checker);
                 throw e;
             }
-            report(cluster, judge);
+            report(cluster, checker);
             if (rules.startsWith("bug") && !cluster.fired(rules)) {
                 throw new AssertionError("the rule never fired: " + rules);
             }
-            return judge.isContent() ? 0 : VIOLATION_EXIT_CODE;
+            return checker.hasNoViolations() ? 0 : VIOLATION_EXIT_CODE;
         }
     }
 
@@ -129,24 +129,24 @@ public final class ClusterScenario {
                         : Arrays.stream(names.split(","))
                                 .map(ClusterFault::valueOf)
                                 .toList());
-        if (!isolated && chosen.removeIf(fault -> fault.needsMachines)) {
+        if (!isolated && chosen.removeIf(fault -> fault.needsNamespaces)) {
             System.out.println("Without namespaces, which require root, these faults remain: " + chosen);
         }
         return chosen;
     }
 
     /** Injects all faults in order or, for a timed run, repeatedly in random order. */
-    private void spoil(
+    private void injectFaults(
             TestCluster cluster,
             ClusterClients clients,
             SteadyLoad load,
-            ClusterChecker judge,
+            ClusterChecker checker,
             List<ClusterFault> chosen)
             throws Exception {
         int minutes = Integer.parseInt(settings.getOrDefault("minutes", "0"));
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
         List<ClusterFault> left = new ArrayList<>(chosen);
-        for (int i = 0; judge.isContent(); i++) {
+        for (int i = 0; checker.hasNoViolations(); i++) {
             if (left.isEmpty()) {
                 left.addAll(chosen);
             }
@@ -155,17 +155,17 @@ public final class ClusterScenario {
             }
             ClusterFault fault = left.remove(minutes == 0 ? 0 : random.nextInt(left.size()));
             cluster.awaitWrites(random.nextInt(MAX_WRITES)); // so that there is data to lose
-            load.trouble();
+            load.faultStarted();
             long start = System.nanoTime();
             faults.merge(fault, 1, Integer::sum);
             System.out.printf("%4d %-24s ", i, fault);
             System.out.flush();
-            fault.strike(cluster, random.split());
-            long struck = System.nanoTime();
+            fault.inject(cluster, random.split());
+            long injected = System.nanoTime();
             long gap = 0;
-            if (fault.writesGoOn) {
+            if (fault.writesContinue) {
                 cluster.awaitWrite();
-                gap = System.nanoTime() - struck;
+                gap = System.nanoTime() - injected;
                 longestGap = fault == ClusterFault.KILL_LEADER ? Math.max(longestGap, gap) : longestGap;
                 if (FAILOVERS.contains(fault) && gap > MAX_FAILOVER_NANOS) {
                     throw new AssertionError("no write was acknowledged for " + gap / 1_000_000 + " ms");
@@ -178,7 +178,7 @@ public final class ClusterScenario {
             cluster.awaitMembers();
             cluster.awaitWrite();
             long healed = System.nanoTime();
-            judge.judge(cluster.members(), clients.turn());
+            checker.check(cluster.members(), clients.turn());
             load.heal();
             System.out.printf(
                     "write after %5d ms, healed after %5d ms, checked in %4d ms%n",
@@ -190,9 +190,9 @@ public final class ClusterScenario {
         }
     }
 
-    private void report(TestCluster cluster, ClusterChecker judge) {
-        System.out.println(judge.report());
-        System.out.println("Faults: " + faults + "; " + cluster.deeds() + "; at most " + longestGap / 1_000_000
+    private void report(TestCluster cluster, ClusterChecker checker) {
+        System.out.println(checker.report());
+        System.out.println("Faults: " + faults + "; " + cluster.events() + "; at most " + longestGap / 1_000_000
                 + " ms without an acknowledged write after a kill of the leader. Seed " + seed);
     }
 }

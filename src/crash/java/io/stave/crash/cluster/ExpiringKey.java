@@ -2,8 +2,8 @@ package io.stave.crash.cluster;
 
 import io.stave.crash.check.LockHistory;
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -32,20 +32,20 @@ final class ExpiringKey {
     private final String key;
     private final long earliest;
     private long latest;
-    private long answered;
+    private long lastResponse;
     private int gone;
 
     /**
      * Starts tracking a key.
      *
      * @param end when its write was acknowledged
-     * @param life the TTL in nanoseconds
+     * @param ttl the TTL in nanoseconds
      */
-    ExpiringKey(String key, long end, long life) {
+    ExpiringKey(String key, long end, long ttl) {
         this.key = key;
-        this.earliest = end + life - LockHistory.NOTICED_NANOS;
-        this.latest = end + life + LATE_NANOS;
-        this.answered = end;
+        this.earliest = end + ttl - LockHistory.NOTICED_NANOS;
+        this.latest = end + ttl + LATE_NANOS;
+        this.lastResponse = end;
     }
 
     /**
@@ -54,10 +54,10 @@ final class ExpiringKey {
      * @return whether the key should still be tracked
      */
     boolean seen(boolean isThere, long start, long end) {
-        if (end - answered > SILENCE_NANOS) {
-            latest += end - answered;
+        if (end - lastResponse > SILENCE_NANOS) {
+            latest += end - lastResponse;
         }
-        answered = end;
+        lastResponse = end;
         if (!isThere && end < earliest) {
             throw new AssertionError(key + " expired at least " + (earliest - end) / 1_000_000 + " ms too early");
         }
@@ -65,7 +65,8 @@ final class ExpiringKey {
             throw new AssertionError(key + " reappeared after it expired");
         }
         if (isThere && start > latest) {
-            throw new AssertionError(key + " still exists at least " + (start - latest) / 1_000_000 + " ms after its expiry");
+            throw new AssertionError(
+                    key + " still exists at least " + (start - latest) / 1_000_000 + " ms after its expiry");
         }
         gone += isThere ? 0 : 1;
         return gone < READS_AFTER_EXPIRY;
@@ -89,7 +90,7 @@ final class ExpiringKey {
 
         private final String prefix;
         private final Consumer<String> expired;
-        private final LongUnaryOperator lifeBegins;
+        private final LongUnaryOperator ttlStart;
         private int count;
         private @Nullable ExpiringKey key;
 
@@ -98,10 +99,10 @@ final class ExpiringKey {
          *
          * @param prefix a key prefix that no other client uses
          * @param expired notified of each key that is found expired
-         * @param lifeBegins maps the time of a write request to the start of its TTL
+         * @param ttlStart maps the time of a write request to the start of its TTL
          */
-        Writer(String prefix, Consumer<String> expired, LongUnaryOperator lifeBegins) {
-            this.lifeBegins = lifeBegins;
+        Writer(String prefix, Consumer<String> expired, LongUnaryOperator ttlStart) {
+            this.ttlStart = ttlStart;
             this.prefix = prefix;
             this.expired = expired;
         }
@@ -118,14 +119,14 @@ final class ExpiringKey {
             key = null; // restored if it should still be tracked
             ServerConnection server = random.nextBoolean() ? at.web() : at.redis();
             long start = System.nanoTime();
-            Answer answer = server.call(server.get(now.key));
-            if (!answer.isDone() || now.seen(!answer.isNothing(), start, System.nanoTime())) {
+            Response response = server.call(server.get(now.key));
+            if (!response.isDone() || now.seen(!response.isNothing(), start, System.nanoTime())) {
                 key = now;
             }
-            if (answer.isNothing()) {
+            if (response.isNothing()) {
                 expired.accept(now.key);
             }
-            return !answer.isRefused();
+            return !response.isRefused();
         }
 
         private boolean write(Connections at, SplittableRandom random) throws IOException {
@@ -133,17 +134,17 @@ final class ExpiringKey {
             int millis = random.nextInt(1_200, 4_000);
             int seconds = random.nextInt(1, 4);
             long start = System.nanoTime();
-            Answer answer;
+            Response response;
             if (random.nextBoolean()) {
-                answer = at.redis().call("SET " + name + " value PX " + millis);
+                response = at.redis().call("SET " + name + " value PX " + millis);
             } else {
-                answer = at.web().call(Request.http("PUT", name + "?ttl=" + seconds, "value"));
+                response = at.web().call(Request.http("PUT", name + "?ttl=" + seconds, "value"));
                 millis = seconds * 1_000;
             }
-            if (answer.isDone()) {
-                key = new ExpiringKey(name, lifeBegins.applyAsLong(start), TimeUnit.MILLISECONDS.toNanos(millis));
+            if (response.isDone()) {
+                key = new ExpiringKey(name, ttlStart.applyAsLong(start), TimeUnit.MILLISECONDS.toNanos(millis));
             }
-            return !answer.isRefused();
+            return !response.isRefused();
         }
     }
 }

@@ -39,7 +39,7 @@ public final class FaultSwitches {
     private static final Path DIRECTORY = Path.of(System.getProperty("stave.crash.switches", "no-switches"));
 
     /** How long a file's value is cached. A node reads its clock many times per request. */
-    private static final long GOOD_NANOS = 10_000_000;
+    private static final long CACHE_NANOS = 10_000_000;
 
     private record Reading(int number, long at) {}
 
@@ -61,7 +61,7 @@ public final class FaultSwitches {
     /** {@return the number in a file, or 0 if there is no such file} */
     public static int number(String name) {
         Reading last = READINGS.get(name);
-        if (last == null || System.nanoTime() - last.at > GOOD_NANOS) {
+        if (last == null || System.nanoTime() - last.at > CACHE_NANOS) {
             last = new Reading(read(name), System.nanoTime());
             READINGS.put(name, last);
         }

@@ -6,8 +6,8 @@ import io.stave.crash.check.KeyHistory.Operation;
 import io.stave.crash.check.SlotVersions;
 import io.stave.crash.cluster.ClientWorkload.Connections;
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +60,7 @@ final class KeyReader {
             return readOne(history, history.key(), server, node);
         }
         long start = System.nanoTime();
-        Answer both = redis.call("MGET " + String.join(" ", halves));
+        Response both = redis.call("MGET " + String.join(" ", halves));
         if (both.isCrossSlot()) {
             Found first = readOne(history, halves.get(0), server, node);
             return first == null ? null : readOne(history, halves.get(1), server, node);
@@ -82,11 +82,11 @@ final class KeyReader {
         SlotVersions versions = clients.versions(history.key());
         long before = versions.highest(history.key());
         long start = System.nanoTime();
-        Answer answer = server.call(server.get(key));
-        if (!answer.isDone()) {
+        Response response = server.call(server.get(key));
+        if (!response.isDone()) {
             return null;
         }
-        Found found = found(history, answer);
+        Found found = found(history, response);
         add(history, Kind.READ, 0, found.value, start, node);
         if (found.version != 0) {
             versions.read(history.key(), found.value, found.version, before);
@@ -94,13 +94,13 @@ final class KeyReader {
         return found;
     }
 
-    private static Found found(KeyHistory history, Answer answer) {
+    private static Found found(KeyHistory history, Response response) {
         boolean isNumber =
                 history.key().contains("count") || !halves(history.key()).isEmpty();
-        long value = answer.value() == null
+        long value = response.value() == null
                 ? KeyHistory.ABSENT
-                : isNumber ? answer.number() : ScenarioValues.value(answer.value());
-        return new Found(value, answer.version());
+                : isNumber ? response.number() : ScenarioValues.value(response.value());
+        return new Found(value, response.version());
     }
 
     /**
@@ -111,31 +111,31 @@ final class KeyReader {
     boolean readOld(KeyHistory history, ServerConnection web, int node, long least) throws IOException {
         List<String> halves = halves(history.key());
         long start = System.nanoTime();
-        Answer answer =
+        Response response =
                 web.call(Request.http("GET", halves.isEmpty() ? history.key() : halves.get(0), "", PlainWrites.ONE));
-        if (answer.isDone()) {
-            long lag = Long.parseLong(answer.headers().get("stave-lag")) + 1;
+        if (response.isDone()) {
+            long lag = Long.parseLong(response.headers().get("stave-lag")) + 1;
             long oldest = clients.isLagWhole()
                     ? start - TimeUnit.MILLISECONDS.toNanos(lag + LAG_DIFFERS_MILLIS)
                     : clients.beginning();
-            Found found = found(history, answer);
+            Found found = found(history, response);
             add(history, Kind.OLD_READ, 0, found.value, oldest, node);
             if (found.version != 0) {
-                long known = clients.keepsItsReplicas(node) ? least : 0;
+                long known = clients.keepsReplicas(node) ? least : 0;
                 clients.versions(history.key()).read(history.key(), found.value, found.version, known);
             }
         }
-        return !answer.isRefused();
+        return !response.isRefused();
     }
 
     /** Reads over a {@code READONLY} connection, which may return any past value. */
     boolean readOnly(KeyHistory history, ServerConnection redis, int node) throws IOException {
-        Answer unused = redis.call("READONLY");
-        Answer answer = redis.call("GET " + history.key());
-        if (answer.isDone()) {
-            add(history, Kind.OLD_READ, 0, found(history, answer).value, clients.beginning(), node);
+        Response unused = redis.call("READONLY");
+        Response response = redis.call("GET " + history.key());
+        if (response.isDone()) {
+            add(history, Kind.OLD_READ, 0, found(history, response).value, clients.beginning(), node);
         }
-        return !redis.call("READWRITE").isRefused() && !answer.isRefused();
+        return !redis.call("READWRITE").isRefused() && !response.isRefused();
     }
 
     /** Lists a few keys. Each must appear if it existed when the scan reached it. */
@@ -144,18 +144,18 @@ final class KeyReader {
         long start = System.nanoTime();
         List<String> names = new ArrayList<>();
         if (random.nextBoolean()) {
-            Answer answer = at.redis().call("SCAN 0 MATCH " + prefix + "* COUNT 100");
-            if (!answer.isDone()) {
-                return !answer.isRefused();
+            Response response = at.redis().call("SCAN 0 MATCH " + prefix + "* COUNT 100");
+            if (!response.isDone()) {
+                return !response.isRefused();
             }
-            answer.elements().get(1).elements().forEach(name -> names.add(name.text()));
+            response.elements().get(1).elements().forEach(name -> names.add(name.text()));
         } else {
-            Answer answer = at.web()
+            Response response = at.web()
                     .call(new Request("GET /api/v1/keys?prefix=" + prefix + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
-            if (!answer.isDone()) {
-                return !answer.isRefused();
+            if (!response.isDone()) {
+                return !response.isRefused();
             }
-            Matcher name = LISTED.matcher(answer.text());
+            Matcher name = LISTED.matcher(response.text());
             while (name.find()) {
                 names.add(name.group(1));
             }

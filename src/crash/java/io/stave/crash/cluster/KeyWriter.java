@@ -7,8 +7,8 @@ import io.stave.crash.check.SlotVersions;
 import io.stave.crash.cluster.ClientWorkload.Connections;
 import io.stave.crash.cluster.KeyReader.Found;
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -21,7 +21,7 @@ final class KeyWriter {
     private static final String NONE = "If-None-Match: *";
 
     private interface Call {
-        Answer run() throws IOException;
+        Response run() throws IOException;
     }
 
     private final ClusterClients clients;
@@ -50,41 +50,41 @@ final class KeyWriter {
         // Other clients may read this value, and be checked, before this client gets its response.
         Operation begun = new Operation(kind, expected, value, start, KeyHistory.NEVER, name + " at " + node, false);
         history.add(begun);
-        Answer answer;
+        Response response;
         try {
-            answer = call.run();
+            response = call.run();
         } catch (IOException | RuntimeException | AssertionError e) {
-            clients.unanswered.incrementAndGet();
+            clients.withoutResponse.incrementAndGet();
             throw e;
         }
-        Operation ended = ended(begun, answer, System.nanoTime());
+        Operation ended = ended(begun, response, System.nanoTime());
         history.end(begun, ended);
-        if (answer.isUnknown()) {
-            clients.unanswered.incrementAndGet();
+        if (response.isUnknown()) {
+            clients.withoutResponse.incrementAndGet();
         } else if (ended != null && ended.kind().writes()) {
             clients.acknowledged(start);
-            if (answer.version() != 0) {
-                versions.wrote(history.key(), value, answer.version(), before);
+            if (response.version() != 0) {
+                versions.wrote(history.key(), value, response.version(), before);
             }
         }
-        return !answer.isRefused();
+        return !response.isRefused();
     }
 
     /** Completes an operation from its response, or returns null if it was rejected. */
-    static @Nullable Operation ended(Operation begun, Answer answer, long now) {
-        if (answer.isUnknown()) {
-            return begun.doubted(now);
-        } else if (answer.isUnmet() || answer.isNothing()) {
+    static @Nullable Operation ended(Operation begun, Response response, long now) {
+        if (response.isUnknown()) {
+            return begun.unknownSince(now);
+        } else if (response.isUnmet() || response.isNothing()) {
             // A write that requires the key found it absent.
             Kind found = begun.kind() == Kind.CHANGE ? Kind.READ : Kind.MISMATCH;
             if (begun.kind() != Kind.CHANGE && begun.kind() != Kind.REPLACE) {
-                throw new AssertionError("unexpected response to an unconditional write: " + answer);
+                throw new AssertionError("unexpected response to an unconditional write: " + response);
             }
             return new Operation(found, begun.expected(), 0, begun.start(), now, begun.by(), false);
-        } else if (!answer.isDone()) {
+        } else if (!response.isDone()) {
             return null;
         }
-        long value = begun.kind() == Kind.ADD ? answer.number() : begun.value();
+        long value = begun.kind() == Kind.ADD ? response.number() : begun.value();
         return new Operation(begun.kind(), begun.expected(), value, begun.start(), now, begun.by(), false);
     }
 
@@ -120,11 +120,11 @@ final class KeyWriter {
         Call chosen = call;
         long start = System.nanoTime();
         return write(Kind.WRITE, history, 0, value, at.node(), () -> {
-            Answer answer = chosen.run();
+            Response response = chosen.run();
             if (history.key().contains("span")) {
-                clients.spanned(answer, start);
+                clients.spanned(response, start);
             }
-            return answer;
+            return response;
         });
     }
 
@@ -139,8 +139,8 @@ final class KeyWriter {
             if (overHttp) {
                 return at.web().call(at.web().delete(history.key()));
             }
-            Answer count = at.redis().call("DEL " + history.key());
-            return count.text().equals("0") ? new Answer(404, null) : count;
+            Response count = at.redis().call("DEL " + history.key());
+            return count.text().equals("0") ? new Response(404, null) : count;
         });
     }
 
@@ -154,13 +154,13 @@ final class KeyWriter {
             return write(Kind.WRITE, history, 0, value, at.node(), () -> server.call(request));
         }
         long[] everywhere = new long[1]; // the version that all nodes have
-        boolean goesOn = write(Kind.WRITE, history, 0, value, at.node(), () -> {
-            Answer answer = at.web().call(Request.http("PUT", history.key(), bytes, "X-Consistency-Level: all"));
-            everywhere[0] = answer.version();
-            boolean isWritten = answer.isUnknown() && at.web().refusal().contains("\"written, but");
-            return isWritten ? new Answer(200, null) : answer;
+        boolean available = write(Kind.WRITE, history, 0, value, at.node(), () -> {
+            Response response = at.web().call(Request.http("PUT", history.key(), bytes, "X-Consistency-Level: all"));
+            everywhere[0] = response.version();
+            boolean isWritten = response.isUnknown() && at.web().refusal().contains("\"written, but");
+            return isWritten ? new Response(200, null) : response;
         });
-        return goesOn && (everywhere[0] == 0 || reader.readOld(history, at.web(), at.node(), everywhere[0]));
+        return available && (everywhere[0] == 0 || reader.readOld(history, at.web(), at.node(), everywhere[0]));
     }
 
     /** Writes a key with an idempotency key, retrying until there is a response. It must take effect once. */
@@ -177,9 +177,9 @@ final class KeyWriter {
                 : Request.http("PUT", history.key(), bytes, once);
         Kind kind = deletes ? Kind.CHANGE : Kind.WRITE;
         return write(kind, history, 0, deletes ? KeyHistory.ABSENT : value, node, () -> {
-            Answer answer = clients.insist(request, random);
-            repeated.add(request, answer, random);
-            return answer;
+            Response response = clients.retryUntilResponse(request, random);
+            repeated.add(request, response, random);
+            return response;
         });
     }
 
@@ -228,7 +228,7 @@ final class KeyWriter {
         ServerConnection redis = at.redis();
         Found expected = reader.readOne(history, history.key(), redis, at.node());
         long start = System.nanoTime(); // The key may exist only while this request is in flight.
-        Answer watched = redis.call("WATCH " + history.key());
+        Response watched = redis.call("WATCH " + history.key());
         Found now = expected == null || watched.isRefused()
                 ? null
                 : reader.readOne(history, history.key(), redis, at.node());

@@ -2,8 +2,8 @@ package io.stave.crash.cluster;
 
 import io.stave.crash.check.LockHistory;
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -21,8 +21,8 @@ final class LockWorkload implements ClientWorkload {
 
     private static final int USED = 10;
 
-    private static final int LIFE_SECONDS = 2;
-    private static final long LIFE_NANOS = TimeUnit.SECONDS.toNanos(LIFE_SECONDS);
+    private static final int TTL_SECONDS = 2;
+    private static final long TTL_NANOS = TimeUnit.SECONDS.toNanos(TTL_SECONDS);
 
     /** Releases a lock as Redis libraries do. Returns nil if another client holds it. */
     private static final String RELEASE =
@@ -35,7 +35,7 @@ final class LockWorkload implements ClientWorkload {
     private final LockHistory history;
     private final String name;
     private final boolean scripts;
-    private final LongUnaryOperator lifeBegins;
+    private final LongUnaryOperator ttlStart;
     private int count;
     private @Nullable Held held;
 
@@ -45,10 +45,10 @@ final class LockWorkload implements ClientWorkload {
      * @param key the lock's key, including a hash tag
      * @param name the client's name
      * @param scripts whether the nodes support scripts
-     * @param lifeBegins maps the time of a write request to the start of its TTL
+     * @param ttlStart maps the time of a write request to the start of its TTL
      */
-    LockWorkload(String key, LockHistory history, String name, boolean scripts, LongUnaryOperator lifeBegins) {
-        this.lifeBegins = lifeBegins;
+    LockWorkload(String key, LockHistory history, String name, boolean scripts, LongUnaryOperator ttlStart) {
+        this.ttlStart = ttlStart;
         this.scripts = scripts;
         this.key = key;
         this.history = history;
@@ -76,13 +76,13 @@ final class LockWorkload implements ClientWorkload {
     private boolean take(Connections at, boolean overHttp) throws IOException {
         String by = name + " for the " + ++count + ". time, at " + at.node();
         long start = System.nanoTime();
-        Answer answer = overHttp
+        Response response = overHttp
                 ? at.web().call(put(by, "If-None-Match: *"))
-                : at.redis().call("SET " + key + " " + token(by) + " NX PX " + LIFE_SECONDS * 1_000);
-        if (answer.status() == 200) {
-            hold(by, answer.version(), start);
+                : at.redis().call("SET " + key + " " + token(by) + " NX PX " + TTL_SECONDS * 1_000);
+        if (response.status() == 200) {
+            hold(by, response.version(), start);
         }
-        return !answer.isRefused();
+        return !response.isRefused();
     }
 
     private static String token(String by) {
@@ -90,67 +90,67 @@ final class LockWorkload implements ClientWorkload {
     }
 
     private Request put(String by, String condition) {
-        return Request.http("PUT", key + "?ttl=" + LIFE_SECONDS, token(by), condition);
+        return Request.http("PUT", key + "?ttl=" + TTL_SECONDS, token(by), condition);
     }
 
     private void hold(String by, long version, long asked) {
-        long until = lifeBegins.applyAsLong(asked) + LIFE_NANOS;
+        long until = ttlStart.applyAsLong(asked) + TTL_NANOS;
         held = new Held(by, version, until);
         history.taken(by, asked, System.nanoTime(), until, version);
     }
 
     private boolean extend(ServerConnection web, Held now) throws IOException {
         long start = System.nanoTime();
-        Answer answer = web.call(put(now.by, "If-Match: \"" + now.version + "\""));
-        requireHeld(answer, now);
-        if (answer.status() == 200) {
-            hold(now.by, answer.version(), start);
+        Response response = web.call(put(now.by, "If-Match: \"" + now.version + "\""));
+        requireHeld(response, now);
+        if (response.status() == 200) {
+            hold(now.by, response.version(), start);
         }
-        return !answer.isRefused();
+        return !response.isRefused();
     }
 
     /** Performs a write that is conditional on still holding the lock. */
     private boolean write(ServerConnection web, Held now) throws IOException {
         long start = System.nanoTime();
-        Answer answer = web.call(Request.batch("{\"op\":\"check\",\"key\":\"" + key + "\",\"if\":" + now.version
+        Response response = web.call(Request.batch("{\"op\":\"check\",\"key\":\"" + key + "\",\"if\":" + now.version
                 + "},{\"op\":\"put\",\"key\":\"" + key + "work\",\"value\":\"" + now.by + "\"}"));
-        requireHeld(answer, now);
-        if (answer.status() == 200) {
+        requireHeld(response, now);
+        if (response.status() == 200) {
             history.used(now.by, start, now.version);
             held = now;
         }
-        return !answer.isRefused();
+        return !response.isRefused();
     }
 
     private boolean release(Connections at, Held now) throws IOException {
         history.released(now.by, System.nanoTime());
         if (now.version != 0) {
-            Answer answer = at.web().call(Request.http("DELETE", key, "", "If-Match: \"" + now.version + "\""));
-            requireHeld(answer, now);
-            return !answer.isRefused();
+            Response response = at.web().call(Request.http("DELETE", key, "", "If-Match: \"" + now.version + "\""));
+            requireHeld(response, now);
+            return !response.isRefused();
         }
         if (scripts && count % 2 == 0) {
-            Answer answer = at.redis().call("EVAL \"" + RELEASE + "\" 1 " + key + " " + token(now.by));
-            requireHeld(answer, now);
-            return !answer.isRefused();
+            Response response = at.redis().call("EVAL \"" + RELEASE + "\" 1 " + key + " " + token(now.by));
+            requireHeld(response, now);
+            return !response.isRefused();
         }
-        Answer watched = at.redis().call("WATCH " + key);
-        Answer found = at.redis().call("GET " + key);
+        Response watched = at.redis().call("WATCH " + key);
+        Response found = at.redis().call("GET " + key);
         if (watched.isRefused() || found.isRefused()) {
             return false;
         }
         if (!found.text().equals(token(now.by))) {
-            requireHeld(new Answer(404, null), now);
+            requireHeld(new Response(404, null), now);
             return !at.redis().call("UNWATCH").isRefused();
         }
-        Answer answer = at.redis().transaction(new Request("DEL " + key + "\r\n"));
-        requireHeld(answer, now);
-        return !answer.isRefused();
+        Response response = at.redis().transaction(new Request("DEL " + key + "\r\n"));
+        requireHeld(response, now);
+        return !response.isRefused();
     }
 
-    private void requireHeld(Answer answer, Held now) {
+    private void requireHeld(Response response, Held now) {
         long left = now.until - System.nanoTime();
-        if ((answer.isUnmet() || answer.isNothing()) && left > LockHistory.NOTICED_NANOS) {
+        if ((response.isUnmet() || response.isNothing()) && left > LockHistory.NOTICED_NANOS) {
             throw new AssertionError(now.by + " lost " + key + " at least " + left / 1_000_000 + " ms too early");
         }
     }

@@ -40,9 +40,9 @@ class NemesisCampaign {
     private final String release = System.getProperty("stave.crash.release");
 
     @BeforeAll
-    static void needMachines() throws Exception {
-        String obstacle = Scenarios.obstacle();
-        assumeTrue(obstacle == null, () -> "SKIPPED: cluster fault injection, because " + obstacle);
+    static void assumeNamespaces() throws Exception {
+        String skipReason = Scenarios.skipReason();
+        assumeTrue(skipReason == null, () -> "SKIPPED: cluster fault injection, because " + skipReason);
     }
 
     @Test
@@ -71,9 +71,9 @@ class NemesisCampaign {
     /** The procedures and initial shard counts to test. With several shards, replicas move. */
     static List<String> procedures() {
         return List.of(
-                "procedures=FOUND,JOIN,REMOVE,REPLACE,RESTART,PUT_BACK,RECOVER",
-                "procedures=JOIN,REMOVE,REPLACE,RESTART,PUT_BACK,RECOVER shards=3",
-                "procedures=DIVIDE");
+                "procedures=BOOTSTRAP,JOIN,REMOVE,REPLACE,RESTART,ROLL_BACK_DISK,RECOVER",
+                "procedures=JOIN,REMOVE,REPLACE,RESTART,ROLL_BACK_DISK,RECOVER shards=3",
+                "procedures=SPLIT_SHARD");
     }
 
     @ParameterizedTest
@@ -84,7 +84,8 @@ class NemesisCampaign {
 
     @Test
     void eachUpgradeStepSurvivesAFault() throws Exception {
-        assumeTrue(release != null, "SKIPPED: upgrades, because -Dstave.crash.release names no jar of an earlier release");
+        assumeTrue(
+                release != null, "SKIPPED: upgrades, because -Dstave.crash.release names no jar of an earlier release");
         assertEquals("", run(ProcedureScenario.class, false, minutes, "procedures=UPGRADE", "release=" + release));
     }
 
@@ -92,7 +93,7 @@ class NemesisCampaign {
     static List<String> bugs() {
         String chosen = System.getProperty("stave.crash.bug");
         return chosen == null
-                ? SeededBugs.beyondSimulations()
+                ? SeededBugs.missedBySimulations()
                 : SeededBugs.names().stream()
                         .filter(name -> name.contains(chosen))
                         .toList();
@@ -111,21 +112,21 @@ class NemesisCampaign {
     }
 
     /** A scenario also fails on an overloaded machine, so it must pass for equally long without the bug. */
-    private boolean finds(Class<?> trial, Path bug, String... settings) throws Exception {
+    private boolean finds(Class<?> scenario, Path bug, String... settings) throws Exception {
         List<String> seeded = new ArrayList<>(List.of(settings));
         seeded.add("release=" + bug + File.pathSeparator + System.getProperty("java.class.path"));
         long start = System.nanoTime();
-        if (run(trial, true, MINUTES_FOR_BUG, seeded.toArray(String[]::new)).isEmpty()) {
+        if (run(scenario, true, MINUTES_FOR_BUG, seeded.toArray(String[]::new)).isEmpty()) {
             return false;
         }
         int taken = 1 + (int) TimeUnit.NANOSECONDS.toMinutes(System.nanoTime() - start);
-        assertEquals("", run(trial, false, taken, settings), "without the bug");
+        assertEquals("", run(scenario, false, taken, settings), "without the bug");
         return true;
     }
 
-    private String run(Class<?> trial, boolean isWanted, int longest, String... settings) throws Exception {
+    private String run(Class<?> scenario, boolean violationExpected, int longest, String... settings) throws Exception {
         List<String> all = new ArrayList<>(List.of("seed=" + seed, "minutes=" + longest));
         all.addAll(List.of(settings));
-        return Scenarios.run(trial, true, isWanted, longest, all);
+        return Scenarios.run(scenario, true, violationExpected, longest, all);
     }
 }

@@ -108,7 +108,7 @@ enum NemesisFault {
             cluster.turnOn(node, FaultSwitches.DRIFT, drift(amount));
         }
     },
-    CLOCK_IS_RIGHT(4) {
+    HEAL_CLOCK(4) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
             cluster.node(node).turnOff(FaultSwitches.CLOCK, FaultSwitches.DRIFT);
@@ -138,11 +138,11 @@ enum NemesisFault {
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
             TestNode flaky = cluster.node(node);
             for (int i = 0; i < 2; i++) {
-                long before = flaky.timesSaid(OUT);
+                long before = flaky.timesLogged(OUT);
                 FAILING_DISK.make(cluster, node, amount);
-                within(4, () -> !flaky.runs() || flaky.timesSaid(OUT) > before);
+                within(4, () -> !flaky.runs() || flaky.timesLogged(OUT) > before);
                 flaky.turnOff(FaultSwitches.FAILING_DISK);
-                within(i == 0 ? 8 : 0, () -> !flaky.runs() || flaky.timesSaid(BACK) >= flaky.timesSaid(OUT));
+                within(i == 0 ? 8 : 0, () -> !flaky.runs() || flaky.timesLogged(BACK) >= flaky.timesLogged(OUT));
             }
         }
     },
@@ -159,28 +159,28 @@ enum NemesisFault {
     LYING_DISK(1) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
-            if (cluster.node(node).runs() && cluster.spoil(node)) {
+            if (cluster.node(node).runs() && cluster.allowDataLoss(node)) {
                 cluster.node(node).isLost = true;
                 cluster.node(node).hadBadDisk = true;
                 cluster.turnOn(node, FaultSwitches.LYING_DISK, 1);
                 TimeUnit.MILLISECONDS.sleep(amount % 3_000);
                 cluster.cutPower(node);
-                cluster.hasForgotten(node);
+                cluster.recordDataLoss(node);
             }
         }
     },
     /** A bit of a value flips on disk, and a client reads the value. */
-    ROT(1) {
+    BIT_ROT(1) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
-            if (cluster.node(node).isMember() && cluster.spoil(node)) {
-                cluster.did(NodeEvent.DAMAGE);
+            if (cluster.node(node).isMember() && cluster.allowDataLoss(node)) {
+                cluster.recordEvent(NodeEvent.DAMAGE);
                 cluster.node(node).rot(Probes.WITNESS_VALUE);
                 boolean unused = cluster.probes.showsWitness(node);
             }
         }
     },
-    DISK_IS_WELL(4) {
+    HEAL_DISK(4) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException {
             cluster.node(node).turnOff(FaultSwitches.SLOW_DISK, FaultSwitches.FAILING_DISK);
@@ -191,7 +191,7 @@ enum NemesisFault {
     WIPE(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
-            if (cluster.spoil(node)) {
+            if (cluster.allowDataLoss(node)) {
                 cluster.kill(node);
                 cluster.wipe(node);
                 cluster.startAgain(node);
@@ -202,7 +202,7 @@ enum NemesisFault {
     OLD_COPY(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
-            if (cluster.node(node).hasCopy() && cluster.spoil(node)) {
+            if (cluster.node(node).hasCopy() && cluster.allowDataLoss(node)) {
                 cluster.kill(node);
                 cluster.putBack(node);
                 cluster.startAgain(node);
@@ -248,13 +248,13 @@ enum NemesisFault {
             }
         }
     },
-    DIVIDE(1) {
+    SPLIT_SHARD(1) {
         @Override
         void make(TestCluster cluster, int node, int amount) {
-            cluster.operator.begin(() -> cluster.operator.divideFurther(1 + amount % 3));
+            cluster.operator.begin(() -> cluster.operator.splitFurther(1 + amount % 3));
         }
     },
-    MAKE_TOKEN(2) {
+    CREATE_TOKEN(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) {
             cluster.tokens.make(node);
@@ -281,17 +281,17 @@ enum NemesisFault {
             cluster.operator.begin(() -> cluster.backUp(node));
         }
     },
-    LOSE_ANSWERS(2) {
+    DROP_RESPONSES(2) {
         @Override
         void make(TestCluster cluster, int node, int amount) {
-            cluster.loseAnswers();
+            cluster.dropResponses();
         }
     },
     /** Heals everything except one node. The cluster must make progress without it. */
-    GO_ON_WITHOUT(0) {
+    RUN_WITHOUT_ONE_NODE(0) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
-            int away = cluster.spoilt() == TestCluster.NO_NODE ? node : cluster.spoilt();
+            int away = cluster.nodeWithDataLoss() == TestCluster.NO_NODE ? node : cluster.nodeWithDataLoss();
             cluster.healAllBut(away);
             cluster.node(away).isLost = true;
             List.of(KILL, PAUSE, ISOLATE).get(amount % 3).make(cluster, away, amount);
@@ -300,7 +300,7 @@ enum NemesisFault {
         }
     },
     /** Heals everything and cuts one of the leader's links, one way or both. All nodes must keep serving. */
-    GO_AROUND(0) {
+    RUN_WITHOUT_ONE_LINK(0) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
             heal(cluster, node, amount);
@@ -319,7 +319,7 @@ enum NemesisFault {
      * Heals everything and then disrupts two nodes. With three nodes, one stays down, as does one that joins in the
      * meantime. With more, two are partitioned until they accept hand-offs, and one of them stays down.
      */
-    GO_ON_AFTER_TWO(0) {
+    RUN_AFTER_TWO_FAILURES(0) {
         @Override
         void make(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
             heal(cluster, node, amount);
@@ -329,9 +329,9 @@ enum NemesisFault {
             if (size > TestCluster.NODES) {
                 SPLIT.make(cluster, first, amount / 3 / size);
                 within(15, () -> cluster.probes.handsOff(first, "probe-alone"));
-                GO_ON_WITHOUT.make(cluster, first, amount);
+                RUN_WITHOUT_ONE_NODE.make(cluster, first, amount);
             } else {
-                GO_ON_WITHOUT.make(cluster, first, amount);
+                RUN_WITHOUT_ONE_NODE.make(cluster, first, amount);
                 int newcomer = cluster.operator.spare();
                 cluster.add(newcomer);
                 // With shards it does not report ready, because that would signal that another node may be stopped.
@@ -346,10 +346,11 @@ enum NemesisFault {
     };
 
     /** A round ends with one of these. */
-    static final List<NemesisFault> ENDINGS = List.of(GO_ON_WITHOUT, GO_ON_WITHOUT, GO_AROUND, GO_ON_AFTER_TWO);
+    static final List<NemesisFault> ENDINGS =
+            List.of(RUN_WITHOUT_ONE_NODE, RUN_WITHOUT_ONE_NODE, RUN_WITHOUT_ONE_LINK, RUN_AFTER_TWO_FAILURES);
 
     /** Every round includes these, so that the cluster can make progress. */
-    static final Set<NemesisFault> REPAIRS = EnumSet.of(START, RESUME, HEAL_NETWORK, CLOCK_IS_RIGHT, DISK_IS_WELL);
+    static final Set<NemesisFault> REPAIRS = EnumSet.of(START, RESUME, HEAL_NETWORK, HEAL_CLOCK, HEAL_DISK);
 
     /**
      * The faults allowed during an upgrade. The first release does not survive clock errors, one-way partitions, disks
@@ -366,12 +367,12 @@ enum NemesisFault {
             RESTART,
             ADD,
             REMOVE,
-            DIVIDE,
-            MAKE_TOKEN,
+            SPLIT_SHARD,
+            CREATE_TOKEN,
             DELETE_TOKEN,
             SNAPSHOTS,
             BACKUP,
-            LOSE_ANSWERS);
+            DROP_RESPONSES);
 
     /** The relative probability of being drawn; 0 for faults that end a round. */
     final int weight;
@@ -386,8 +387,8 @@ enum NemesisFault {
     }
 
     private static void heal(TestCluster cluster, int node, int amount) throws IOException, InterruptedException {
-        if (cluster.spoilt() != TestCluster.NO_NODE) {
-            GO_ON_WITHOUT.make(cluster, node, amount);
+        if (cluster.nodeWithDataLoss() != TestCluster.NO_NODE) {
+            RUN_WITHOUT_ONE_NODE.make(cluster, node, amount);
         }
         cluster.heal(cluster.probes::allShowWitness);
     }

@@ -23,15 +23,15 @@ public final class NemesisScenario {
     private static final int LENGTH = 30;
 
     /** After this many rounds a new cluster is created, because splits and upgrades cannot be undone. */
-    private static final int ROUNDS_OF_A_CLUSTER = 8;
+    private static final int ROUNDS_PER_CLUSTER = 8;
 
     /** By then nearly all nodes are upgraded. */
-    private static final int ROUNDS_OF_AN_UPGRADE = 2;
+    private static final int ROUNDS_PER_UPGRADE = 2;
 
     private final Map<String, String> settings;
     private final String release;
     private final boolean upgrades;
-    private final Map<NodeEvent, Integer> deeds = new EnumMap<>(NodeEvent.class);
+    private final Map<NodeEvent, Integer> events = new EnumMap<>(NodeEvent.class);
     private final long end;
 
     /** The faults applied to the current cluster so far. */
@@ -74,54 +74,54 @@ public final class NemesisScenario {
                     ? Schedule.parse(given)
                     : upgrades ? new Schedule(0, 0, List.of()) : Schedule.founding(random);
             Path place = directory.resolve("cluster-" + rounds);
-            try (CheckedCluster judged =
+            try (CheckedCluster checked =
                     new CheckedCluster(place, rules, release, schedule.clock(), schedule.drift(), random.split())) {
-                survived = judged.survives(() -> {
-                    if (given != null ? playGiven(judged) : playRandom(judged, random)) {
-                        backUp(judged.cluster);
+                survived = checked.survives(() -> {
+                    if (given != null ? playGiven(checked) : playRandom(checked, random)) {
+                        backUp(checked.cluster);
                     }
                 });
-                judged.cluster.deeds().forEach((deed, times) -> deeds.merge(deed, times, Integer::sum));
-                writes += judged.clients.writes.get();
-                reads += judged.clients.reads.get();
+                checked.cluster.events().forEach((event, times) -> events.merge(event, times, Integer::sum));
+                writes += checked.clients.writes.get();
+                reads += checked.clients.reads.get();
             }
         } while (survived && given == null && System.nanoTime() < end);
-        System.out.println("In all " + rounds + " rounds, " + writes + " writes, " + reads + " reads: " + deeds);
+        System.out.println("In all " + rounds + " rounds, " + writes + " writes, " + reads + " reads: " + events);
         if (!survived) {
             System.out.println(FOUND + schedule);
         }
         return survived ? 0 : ClusterScenario.VIOLATION_EXIT_CODE;
     }
 
-    private boolean playGiven(CheckedCluster judged) throws IOException, InterruptedException {
+    private boolean playGiven(CheckedCluster checked) throws IOException, InterruptedException {
         for (Schedule round : schedule.rounds()) {
-            if (!play(judged, round)) {
+            if (!play(checked, round)) {
                 return false;
             }
         }
         return true;
     }
 
-    private boolean playRandom(CheckedCluster judged, SplittableRandom random)
+    private boolean playRandom(CheckedCluster checked, SplittableRandom random)
             throws IOException, InterruptedException {
         // Splits are permanent, so otherwise nearly all rounds would have shards.
-        boolean mayDivide = clusters++ % 2 == 1;
+        boolean maySplit = clusters++ % 2 == 1;
         do {
-            schedule = schedule.withRound(random.split(), LENGTH, mayDivide, upgrades);
-            if (!play(judged, schedule.lastRound())) {
+            schedule = schedule.withRound(random.split(), LENGTH, maySplit, upgrades);
+            if (!play(checked, schedule.lastRound())) {
                 return false;
             }
-        } while (schedule.rounds().size() < (upgrades ? ROUNDS_OF_AN_UPGRADE : ROUNDS_OF_A_CLUSTER)
+        } while (schedule.rounds().size() < (upgrades ? ROUNDS_PER_UPGRADE : ROUNDS_PER_CLUSTER)
                 && System.nanoTime() < end);
         return true;
     }
 
     /** Returns whether no violation was found. */
-    private boolean play(CheckedCluster judged, Schedule round) throws IOException, InterruptedException {
+    private boolean play(CheckedCluster checked, Schedule round) throws IOException, InterruptedException {
         System.out.println(round);
-        round.play(judged.cluster, judged.clients);
+        round.play(checked.cluster, checked.clients);
         rounds++;
-        return judged.judge();
+        return checked.check();
     }
 
     /** Faults may prevent a schedule's backups, but a healed cluster must complete one. */
@@ -137,7 +137,7 @@ public final class NemesisScenario {
     }
 
     private static int backups(TestCluster cluster) {
-        return cluster.deeds().getOrDefault(NodeEvent.BACKUP, 0)
-                + cluster.deeds().getOrDefault(NodeEvent.BACKUP_OF_SHARDS, 0);
+        return cluster.events().getOrDefault(NodeEvent.BACKUP, 0)
+                + cluster.events().getOrDefault(NodeEvent.BACKUP_OF_SHARDS, 0);
     }
 }

@@ -21,12 +21,12 @@ public final class NetworkLatency {
     private NetworkLatency() {}
 
     /** {@return whether the response is delayed, and so must not be sent now} */
-    public static boolean sendsLater(RpcContext request, Object answer) {
+    public static boolean sendsLater(RpcContext request, Object response) {
         int millis = FaultSwitches.number(FaultSwitches.DISTANCE);
         if (millis == 0 || Thread.currentThread().getName().equals(THREAD)) {
             return false;
         }
-        var unused = LINE.schedule(() -> request.sendResponse(answer), millis, TimeUnit.MILLISECONDS);
+        var unused = LINE.schedule(() -> request.sendResponse(response), millis, TimeUnit.MILLISECONDS);
         return true;
     }
 }

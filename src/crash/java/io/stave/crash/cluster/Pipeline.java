@@ -1,7 +1,7 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,25 +28,27 @@ final class Pipeline implements ClientWorkload {
         }
         String first = String.valueOf(++count);
         String second = String.valueOf(++count);
-        List<Answer> answers = new ArrayList<>();
-        answers.add(at.redis()
+        List<Response> responses = new ArrayList<>();
+        responses.add(at.redis()
                 .call(new Request("SET " + key + " " + first + "\r\nGET " + key + "\r\nSET " + key + " " + second
                         + "\r\nGET " + key + "\r\nDEL " + key + "\r\nGET " + key + "\r\n")));
-        while (answers.size() < 6) {
-            answers.add(at.redis().read());
+        while (responses.size() < 6) {
+            responses.add(at.redis().read());
         }
-        judge(answers, first, second);
-        return answers.stream().noneMatch(Answer::isRefused);
+        check(responses, first, second);
+        return responses.stream().noneMatch(Response::isRefused);
     }
 
     /** Checks the replies to: set the first value, get, set the second, get, delete, get. */
-    static void judge(List<Answer> answers, String first, String second) {
-        if (answers.stream().allMatch(Answer::isDone)) { // otherwise the key's state is unknown
+    static void check(List<Response> responses, String first, String second) {
+        if (responses.stream().allMatch(Response::isDone)) { // otherwise the key's state is unknown
             List<String> read = List.of(
-                    answers.get(1).text(), answers.get(3).text(), answers.get(5).text());
+                    responses.get(1).text(),
+                    responses.get(3).text(),
+                    responses.get(5).text());
             if (!read.equals(List.of(first, second, ""))) {
-                throw new AssertionError("a pipeline set " + first + " and " + second + " and deleted the key, but read "
-                        + read + " after each step");
+                throw new AssertionError("a pipeline set " + first + " and " + second
+                        + " and deleted the key, but read " + read + " after each step");
             }
         }
     }

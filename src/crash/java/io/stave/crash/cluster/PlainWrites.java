@@ -2,8 +2,8 @@ package io.stave.crash.cluster;
 
 import io.stave.crash.check.KeyHistory;
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -29,28 +29,28 @@ import java.util.stream.Collectors;
 final class PlainWrites {
 
     /** The expected state of a key. */
-    enum Fate {
-        THERE,
+    enum ExpectedState {
+        PRESENT,
         ABSENT,
         /** Present once a leader has applied the hand-off. */
-        SOON_THERE,
-        SOON_ABSENT,
+        EVENTUALLY_PRESENT,
+        EVENTUALLY_ABSENT,
         /** The client got no response. */
         UNKNOWN;
 
         /** Whether the observed state matches, or the expected state is unknown. */
         boolean holds(boolean isThere) {
-            return this == UNKNOWN || isThere == (this == THERE || this == SOON_THERE);
+            return this == UNKNOWN || isThere == (this == PRESENT || this == EVENTUALLY_PRESENT);
         }
 
         boolean mayWait() {
-            return this == SOON_THERE || this == SOON_ABSENT;
+            return this == EVENTUALLY_PRESENT || this == EVENTUALLY_ABSENT;
         }
     }
 
     /** Retries a request on other nodes until it gets a response. */
     interface OtherNodes {
-        Answer insist(Request request) throws IOException;
+        Response retryUntilResponse(Request request) throws IOException;
     }
 
     static final String ONE = "X-Consistency-Level: one";
@@ -73,7 +73,7 @@ final class PlainWrites {
     private final AtomicLong count = new AtomicLong();
 
     /** By key. Later writes have higher key numbers. */
-    private final Map<String, Fate> fates = new ConcurrentHashMap<>();
+    private final Map<String, ExpectedState> expectedStates = new ConcurrentHashMap<>();
 
     /** Keys that now hold {@link #LATER}, and whether the earlier write must be listed as rejected. */
     private final Map<String, Boolean> overtaken = new ConcurrentHashMap<>();
@@ -82,7 +82,7 @@ final class PlainWrites {
     private final AtomicLong listed = new AtomicLong();
 
     /** The node that received the write of each key. */
-    private final Map<String, Integer> takers = new ConcurrentHashMap<>();
+    private final Map<String, Integer> acceptingNodes = new ConcurrentHashMap<>();
 
     /** How often each node has lost its disk. */
     private final AtomicLongArray losses = new AtomicLongArray(TestCluster.MAX_NODES);
@@ -93,23 +93,27 @@ final class PlainWrites {
     /** Writes or deletes a key on a node, and returns whether the node still accepts requests. */
     boolean write(ServerConnection web, int node, boolean deletes, OtherNodes elsewhere) throws IOException {
         String key = key(count.incrementAndGet());
-        takers.put(key, node);
-        fates.put(key, Fate.UNKNOWN);
+        acceptingNodes.put(key, node);
+        expectedStates.put(key, ExpectedState.UNKNOWN);
         if (deletes) {
-            Answer put = web.call(Request.http("PUT", key, "value"));
+            Response put = web.call(Request.http("PUT", key, "value"));
             if (put.status() != 200) {
                 return !put.isRefused();
             }
         }
         long lossesBefore = losses.get(node);
-        Answer answer = web.call(Request.http(deletes ? "DELETE" : "PUT", key, deletes ? "" : "value", ONE));
-        Fate fate = fate(answer, deletes);
+        Response response = web.call(Request.http(deletes ? "DELETE" : "PUT", key, deletes ? "" : "value", ONE));
+        ExpectedState expectedState = expectedState(response, deletes);
         synchronized (this) { // The disk may have been lost before this client read its response.
-            fates.put(key, fate.mayWait() && losses.get(node) != lossesBefore ? Fate.UNKNOWN : fate);
+            expectedStates.put(
+                    key,
+                    expectedState.mayWait() && losses.get(node) != lossesBefore
+                            ? ExpectedState.UNKNOWN
+                            : expectedState);
         }
-        if (answer.isHandedOff()) {
+        if (response.isHandedOff()) {
             handedOff.incrementAndGet();
-            Answer found = web.call(Request.http("GET", key, "", ONE));
+            Response found = web.call(Request.http("GET", key, "", ONE));
             if (found.isDone() && found.isNothing() != deletes) {
                 throw new AssertionError("the node that accepted a write of " + key + " does not return it");
             }
@@ -117,7 +121,7 @@ final class PlainWrites {
                 overtake(key, node, elsewhere, lossesBefore);
             }
         }
-        return !answer.isRefused();
+        return !response.isRefused();
     }
 
     private void overtake(String key, int node, OtherNodes elsewhere, long lossesBefore) throws IOException {
@@ -125,25 +129,25 @@ final class PlainWrites {
         // Only a key that is still absent proves that the earlier write has not arrived, possibly through a copy.
         boolean isFirst = handedOff.get() % 4 == 0
                 && !elsewhere
-                        .insist(Request.http("PUT", key, LATER, "If-None-Match: *"))
+                        .retryUntilResponse(Request.http("PUT", key, LATER, "If-None-Match: *"))
                         .isUnmet();
         if (isFirst) {
             listed.incrementAndGet();
         } else {
-            Answer unused = elsewhere.insist(Request.http("PUT", key, LATER));
+            Response unused = elsewhere.retryUntilResponse(Request.http("PUT", key, LATER));
         }
         synchronized (this) {
             overtaken.put(key, isFirst && losses.get(node) == lossesBefore); // or it may be lost with a disk
         }
     }
 
-    static Fate fate(Answer answer, boolean deletes) {
-        if (answer.isUnknown()) {
-            return Fate.UNKNOWN;
-        } else if (answer.isHandedOff()) {
-            return deletes ? Fate.SOON_ABSENT : Fate.SOON_THERE;
+    static ExpectedState expectedState(Response response, boolean deletes) {
+        if (response.isUnknown()) {
+            return ExpectedState.UNKNOWN;
+        } else if (response.isHandedOff()) {
+            return deletes ? ExpectedState.EVENTUALLY_ABSENT : ExpectedState.EVENTUALLY_PRESENT;
         }
-        return answer.isDone() != deletes ? Fate.THERE : Fate.ABSENT;
+        return response.isDone() != deletes ? ExpectedState.PRESENT : ExpectedState.ABSENT;
     }
 
     /**
@@ -152,16 +156,16 @@ final class PlainWrites {
      * @param refusals asks the nodes for which keys they list a superseded hand-off
      * @throws AssertionError if a key contradicts the response that its client got
      */
-    void check(ServerConnection web, Supplier<Predicate<String>> refusals, long patienceNanos)
+    void check(ServerConnection web, Supplier<Predicate<String>> refusals, long timeoutNanos)
             throws IOException, InterruptedException {
-        Map<String, Fate> expected = Map.copyOf(fates);
-        long deadline = System.nanoTime() + patienceNanos;
+        Map<String, ExpectedState> expected = Map.copyOf(expectedStates);
+        long deadline = System.nanoTime() + timeoutNanos;
         while (true) {
-            Map<String, Fate> wrong = wrong(expected, list(web, PREFIX), refusals);
+            Map<String, ExpectedState> wrong = wrong(expected, list(web, PREFIX), refusals);
             if (wrong.isEmpty()) {
                 checkOvertaken(web, refusals, deadline);
                 return;
-            } else if (!wrong.values().stream().allMatch(Fate::mayWait) || System.nanoTime() > deadline) {
+            } else if (!wrong.values().stream().allMatch(ExpectedState::mayWait) || System.nanoTime() > deadline) {
                 throw new AssertionError(KeyHistory.LOST + "writes at 'one' contradict their responses: " + wrong);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
@@ -169,12 +173,13 @@ final class PlainWrites {
     }
 
     /** The writes that have not taken effect, except for hand-offs that are listed under their own key. */
-    static Map<String, Fate> wrong(Map<String, Fate> told, Set<String> found, Supplier<Predicate<String>> refusals) {
-        Map<String, Fate> wrong = new TreeMap<>(told);
-        wrong.keySet().removeIf(key -> told.get(key).holds(found.contains(key)));
+    static Map<String, ExpectedState> wrong(
+            Map<String, ExpectedState> expected, Set<String> found, Supplier<Predicate<String>> refusals) {
+        Map<String, ExpectedState> wrong = new TreeMap<>(expected);
+        wrong.keySet().removeIf(key -> expected.get(key).holds(found.contains(key)));
         if (!wrong.isEmpty()) { // A hand-off timestamped by a wrong clock may also be superseded.
             Predicate<String> isListed = refusals.get();
-            wrong.keySet().removeIf(key -> told.get(key).mayWait() && isListed.test(key));
+            wrong.keySet().removeIf(key -> expected.get(key).mayWait() && isListed.test(key));
         }
         return wrong;
     }
@@ -194,16 +199,18 @@ final class PlainWrites {
         Map<String, Boolean> expected = Map.copyOf(overtaken);
         for (Set<String> keys = unlisted(expected, refusals); !keys.isEmpty(); keys = unlisted(expected, refusals)) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError(KeyHistory.LOST + "superseded writes at 'one' are not listed as rejected: " + keys);
+                throw new AssertionError(
+                        KeyHistory.LOST + "superseded writes at 'one' are not listed as rejected: " + keys);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
         }
         for (String key : expected.keySet()) {
-            Answer found = web.call(Request.http("GET", key, ""));
+            Response found = web.call(Request.http("GET", key, ""));
             if (!found.isDone()) {
                 throw new IOException("refused: " + web.refusal());
             } else if (!found.text().equals(LATER)) {
-                throw new AssertionError(KeyHistory.LOST + "a later write of " + key + " was overwritten by an earlier one");
+                throw new AssertionError(
+                        KeyHistory.LOST + "a later write of " + key + " was overwritten by an earlier one");
             }
         }
     }
@@ -211,15 +218,16 @@ final class PlainWrites {
     /** Records that a node has lost its disk, including its hand-offs. */
     synchronized void loseHandedOff(int node) {
         losses.incrementAndGet(node);
-        Predicate<String> isItsOwn = key -> takers.getOrDefault(key, node) == node;
-        fates.replaceAll((key, fate) -> fate.mayWait() && isItsOwn.test(key) ? Fate.UNKNOWN : fate);
+        Predicate<String> isItsOwn = key -> acceptingNodes.getOrDefault(key, node) == node;
+        expectedStates.replaceAll((key, expectedState) ->
+                expectedState.mayWait() && isItsOwn.test(key) ? ExpectedState.UNKNOWN : expectedState);
         overtaken.replaceAll((key, isListed) -> isListed && !isItsOwn.test(key));
     }
 
     /** Keys whose value was acknowledged. */
     Set<String> there() {
-        return fates.keySet().stream()
-                .filter(key -> fates.get(key) == Fate.THERE)
+        return expectedStates.keySet().stream()
+                .filter(key -> expectedStates.get(key) == ExpectedState.PRESENT)
                 .collect(Collectors.toSet());
     }
 
@@ -233,9 +241,9 @@ final class PlainWrites {
     void turn() {
         String before = checked;
         checked = key(count.get());
-        fates.keySet().removeIf(key -> key.compareTo(before) <= 0);
+        expectedStates.keySet().removeIf(key -> key.compareTo(before) <= 0);
         overtaken.keySet().removeIf(key -> key.compareTo(before) <= 0);
-        takers.keySet().removeIf(key -> key.compareTo(before) <= 0);
+        acceptingNodes.keySet().removeIf(key -> key.compareTo(before) <= 0);
     }
 
     private static String key(long number) {
@@ -248,7 +256,7 @@ final class PlainWrites {
         String cursor = "";
         for (int limit = FIRST_PAGE; ; limit = Math.min(2 * limit, MAX_PAGE_SIZE)) {
             String path = "/api/v1/keys?limit=" + limit + "&prefix=" + prefix + cursor;
-            Answer page = web.call(new Request("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
+            Response page = web.call(new Request("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
             if (!page.isDone()) {
                 throw new IOException("refused: " + web.refusal());
             }
@@ -262,7 +270,7 @@ final class PlainWrites {
     }
 
     /** Adds a page's keys, checking that they are sorted and unique across pages and shards. */
-    static void addPage(Answer page, NavigableSet<String> found) {
+    static void addPage(Response page, NavigableSet<String> found) {
         Matcher keys = KEY.matcher(page.text());
         while (keys.find()) {
             String key = keys.group(1);

@@ -17,16 +17,16 @@ class PodsCrashIT {
     @Test
     @Tag("long")
     void serverGrowsIntoAClusterThatSurvivesNewIpsAndDisks() throws Exception {
-        String obstacle = Namespace.obstacle(List.of("ip", "tc", "nsenter", "bash"));
-        assumeTrue(obstacle == null, "SKIPPED: " + obstacle);
+        String skipReason = Namespace.skipReason(List.of("ip", "tc", "nsenter", "bash"));
+        assumeTrue(skipReason == null, "SKIPPED: " + skipReason);
         Scratch scratch = Scratch.create("pods");
-        try (Jvm trial = Jvm.start(
+        try (Jvm scenario = Jvm.start(
                 Namespace.MACHINE,
                 PodsScenario.class,
                 List.of(),
                 List.of(scratch.path().toString()))) {
-            int exit = trial.join(Duration.ofMinutes(20));
-            System.out.println(trial.output());
+            int exit = scenario.join(Duration.ofMinutes(20));
+            System.out.println(scenario.output());
             assertEquals(0, exit, () -> "evidence in " + scratch.path());
             scratch.delete();
         }

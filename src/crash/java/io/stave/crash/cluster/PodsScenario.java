@@ -207,11 +207,11 @@ public final class PodsScenario {
     /** Emulates {@code kubectl exec}. Without a command, runs the container's own. */
     private String execute(int pod, String... command) throws IOException, InterruptedException {
         Process process = in(pod, List.of(command)).start();
-        String said = new String(process.getInputStream().readAllBytes(), UTF_8);
+        String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         if (process.waitFor() != 0) {
-            throw new IOException(String.join(" ", command) + ": " + said);
+            throw new IOException(String.join(" ", command) + ": " + output);
         }
-        return said;
+        return output;
     }
 
     /** Starts pods at previously unused addresses. */

@@ -1,8 +1,8 @@
 package io.stave.crash.cluster;
 
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import io.stave.server.cluster.ClusterClient;
 import io.stave.server.cluster.node.HandOffStore.Item;
 import io.stave.server.service.ServiceException;
@@ -38,9 +38,9 @@ final class Probes {
     static final byte[] WITNESS_VALUE = "what no disk may change unnoticed".getBytes(StandardCharsets.US_ASCII);
 
     /** Matches a node's own entry, which comes first in its status. */
-    private static final Pattern NOTHING_WAITS = Pattern.compile("\"cluster\":\\[\\{[^}]*\"hand_offs\":0");
+    private static final Pattern NO_PENDING_HAND_OFFS = Pattern.compile("\"cluster\":\\[\\{[^}]*\"hand_offs\":0");
 
-    private static final Answer NONE = new Answer(503, null);
+    private static final Response NONE = new Response(503, null);
 
     private static final Pattern VERSION = Pattern.compile("\"version\":(\\d+)");
 
@@ -53,7 +53,7 @@ final class Probes {
     }
 
     /** Sends a request with a token. Returns a rejection if the node does not respond. */
-    Answer ask(int node, String token, Request request) {
+    Response ask(int node, String token, Request request) {
         try (ServerConnection web = new ServerConnection(cluster.http().get(node), true, TIMEOUT_MILLIS)) {
             return web.logIn(token).call(request);
         } catch (IOException e) {
@@ -61,7 +61,7 @@ final class Probes {
         }
     }
 
-    private Answer ask(int node, Request request) {
+    private Response ask(int node, Request request) {
         return ask(node, cluster.token(), request);
     }
 
@@ -75,7 +75,8 @@ final class Probes {
     void awaitDelivery(IntPredicate excused) throws InterruptedException {
         Request status = new Request("GET /api/v1/status HTTP/1.1\r\nHost: localhost\r\n\r\n");
         awaitEach(
-                excused, node -> NOTHING_WAITS.matcher(ask(node, status).text()).find());
+                excused,
+                node -> NO_PENDING_HAND_OFFS.matcher(ask(node, status).text()).find());
     }
 
     private void awaitEach(IntPredicate excused, IntPredicate condition) throws InterruptedException {
@@ -90,19 +91,19 @@ final class Probes {
     }
 
     private boolean serves(int node) {
-        return answersAll(node, key -> Request.http("PUT", key, "value"))
-                && answersAll(node, key -> Request.http("GET", key, ""));
+        return respondsToAll(node, key -> Request.http("PUT", key, "value"))
+                && respondsToAll(node, key -> Request.http("GET", key, ""));
     }
 
     /** Requests all keys concurrently, so that it takes no longer than a client would wait. */
-    private boolean answersAll(int node, Function<String, Request> request) {
-        List<CompletableFuture<Answer>> answers = IntStream.range(0, KEYS)
+    private boolean respondsToAll(int node, Function<String, Request> request) {
+        List<CompletableFuture<Response>> responses = IntStream.range(0, KEYS)
                 .mapToObj(key -> CompletableFuture.supplyAsync(
                         () -> ask(node, request.apply("probe-" + key)), task -> new Thread(task, "probe").start()))
                 .toList();
-        return answers.stream()
+        return responses.stream()
                         .map(CompletableFuture::join)
-                        .filter(answer -> answer.status() == 200)
+                        .filter(response -> response.status() == 200)
                         .count()
                 == KEYS;
     }
@@ -131,7 +132,7 @@ final class Probes {
 
     /** Waits until all replicas have all writes so far. */
     void awaitEqual() throws InterruptedException {
-        cluster.await(() -> answersAll(
+        cluster.await(() -> respondsToAll(
                 cluster.members().first(), key -> Request.http("PUT", key, "value", "X-Consistency-Level: all")));
     }
 
@@ -151,9 +152,9 @@ final class Probes {
      * undisturbed restore, and assign higher versions. Returns whether the node responded.
      */
     boolean hasRestored(int node) {
-        Answer list =
+        Response list =
                 ask(node, new Request("GET /api/v1/keys?values=true&prefix=g HTTP/1.1\r\nHost: localhost\r\n\r\n"));
-        Answer put = ask(node, Request.http("PUT", "after-restore", "value"));
+        Response put = ask(node, Request.http("PUT", "after-restore", "value"));
         if (list.status() != 200 || put.status() != 200) {
             return false;
         }
@@ -167,7 +168,8 @@ final class Probes {
                 .max()
                 .orElseThrow(() -> new AssertionError("a backup has none of the clients' keys"));
         if (put.version() <= highest) {
-            throw new AssertionError("version " + put.version() + " was assigned after restoring a backup with version " + highest);
+            throw new AssertionError(
+                    "version " + put.version() + " was assigned after restoring a backup with version " + highest);
         }
         return true;
     }
@@ -178,18 +180,19 @@ final class Probes {
 
     /** Whether a node returns the witness from its own disk. It may fail the read but not return another value. */
     boolean showsWitness(int node) {
-        Answer answer;
+        Response response;
         try {
-            answer = ask(node, Request.http("GET", WITNESS, "", PlainWrites.ONE));
+            response = ask(node, Request.http("GET", WITNESS, "", PlainWrites.ONE));
         } catch (AssertionError e) {
-            if (node == cluster.spoilt() || String.valueOf(e.getMessage()).contains("DAMAGED")) {
+            if (node == cluster.nodeWithDataLoss()
+                    || String.valueOf(e.getMessage()).contains("DAMAGED")) {
                 return false; // also on a node that forwarded to the damaged one
             }
             throw e;
         }
-        if (answer.status() == 200 && !answer.text().equals(new String(WITNESS_VALUE, StandardCharsets.US_ASCII))) {
-            throw new AssertionError("node " + node + " returned a corrupt value: " + answer.text());
+        if (response.status() == 200 && !response.text().equals(new String(WITNESS_VALUE, StandardCharsets.US_ASCII))) {
+            throw new AssertionError("node " + node + " returned a corrupt value: " + response.text());
         }
-        return answer.status() == 200;
+        return response.status() == 200;
     }
 }

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 /** The operator procedures. Each must succeed when retried after an interruption. */
 enum Procedure {
     /** Bootstraps another cluster, either empty or from a backup. */
-    FOUND("create", "restore") {
+    BOOTSTRAP("create", "restore") {
         private static final int WRITES_IN_BACKUP = 50;
 
         @Override
@@ -70,7 +70,7 @@ enum Procedure {
         }
     },
     /** Two splits in quick succession. */
-    DIVIDE("shards") {
+    SPLIT_SHARD("shards") {
         private static final int MOST = 8;
 
         @Override
@@ -81,7 +81,7 @@ enum Procedure {
         @Override
         Run begin(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int count = Math.max(1, cluster.operator.shards()) + 2;
-            return new Run(cluster.leader(), NO_NODE, () -> cluster.operator.divide(count));
+            return new Run(cluster.leader(), NO_NODE, () -> cluster.operator.split(count));
         }
     },
     /** The leader shuts down gracefully, transferring leadership, and restarts. */
@@ -112,12 +112,12 @@ enum Procedure {
         }
     },
     /** A node starts from an older copy of its directory and rejoins automatically. */
-    PUT_BACK {
+    ROLL_BACK_DISK {
         @Override
         Run begin(TestCluster cluster, SplittableRandom random) throws IOException, InterruptedException {
             int node = cluster.operator.anyMember(random);
             cluster.copy(node);
-            boolean unused = cluster.spoil(node);
+            boolean unused = cluster.allowDataLoss(node);
             cluster.kill(node);
             cluster.putBack(node);
             return new Run(node, node, () -> cluster.operator.rejoin(node));

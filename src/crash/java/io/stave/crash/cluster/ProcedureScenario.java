@@ -53,9 +53,9 @@ public final class ProcedureScenario {
     /** A test case. {@code times} is how often the step was seen on one node. */
     private record Case(Procedure procedure, String step, long times, Victim victim, Fault damage) {
         /** A bootstrapping node is alone, and nothing survives the loss of the last node. */
-        boolean makesSense() {
+        boolean isValid() {
             return switch (procedure) {
-                case FOUND -> victim == Victim.HELD && damage == Fault.KILL;
+                case BOOTSTRAP -> victim == Victim.HELD && damage == Fault.KILL;
                 case RECOVER -> damage != Fault.LOSS;
                 default -> true;
             };
@@ -118,10 +118,10 @@ public final class ProcedureScenario {
         String release = settings.getOrDefault("release", System.getProperty("java.class.path"));
         boolean survived;
         do {
-            try (CheckedCluster judged =
+            try (CheckedCluster checked =
                     new CheckedCluster(directory.resolve("cluster"), rules, release, 0, 0, random.split())) {
-                judged.clients.slowDown();
-                survived = judged.survives(() -> useUp(judged));
+                checked.clients.slowDown();
+                survived = checked.survives(() -> runCases(checked));
             }
         } while (survived && isUnfinished());
         System.out.println("| Procedure | Steps | Cases | Tried | Step did not come | Longest wait |");
@@ -136,13 +136,13 @@ public final class ProcedureScenario {
     }
 
     /** Runs cases until one fails or the next procedure needs a new cluster. */
-    private void useUp(CheckedCluster judged) throws Exception {
-        TestCluster cluster = judged.cluster;
+    private void runCases(CheckedCluster checked) throws Exception {
+        TestCluster cluster = checked.cluster;
         int shards = Integer.parseInt(settings.getOrDefault("shards", "1"));
         if (shards > 1) {
-            cluster.operator.divide(shards);
+            cluster.operator.split(shards);
         }
-        for (boolean isNew = true; isUnfinished() && judged.judge(); isNew = false) {
+        for (boolean isNew = true; isUnfinished() && checked.check(); isNew = false) {
             Procedure procedure = unknown.isEmpty() ? next() : unknown.getFirst();
             if (!procedure.isPossible(cluster)) {
                 if (isNew) {
@@ -151,13 +151,14 @@ public final class ProcedureScenario {
                 return;
             }
             while (cluster.members().size() != procedure.nodes()) {
-                Procedure means = cluster.members().size() < procedure.nodes() ? Procedure.JOIN : Procedure.REMOVE;
-                means.begin(cluster, random).finish(cluster);
+                Procedure preparation =
+                        cluster.members().size() < procedure.nodes() ? Procedure.JOIN : Procedure.REMOVE;
+                preparation.begin(cluster, random).finish(cluster);
             }
             if (!unknown.isEmpty()) {
-                learn(cluster, unknown.removeFirst());
+                recordSteps(cluster, unknown.removeFirst());
             } else {
-                attempt(cluster, judged.clients, procedure);
+                attempt(cluster, checked.clients, procedure);
             }
             cluster.heal();
             cluster.probes.awaitService(node -> false);
@@ -176,7 +177,7 @@ public final class ProcedureScenario {
     }
 
     /** Runs a procedure without faults to record its steps, and combines them with every possible fault. */
-    private void learn(TestCluster cluster, Procedure procedure) throws Exception {
+    private void recordSteps(TestCluster cluster, Procedure procedure) throws Exception {
         Map<String, Long> steps;
         int times = 0;
         do { // Under load, a starting node may consider its peers down and ask for a restart later.
@@ -188,7 +189,7 @@ public final class ProcedureScenario {
             cluster.steps.begin();
             run.finish(cluster);
             steps = cluster.steps.end();
-        } while (cluster.wasHelped());
+        } while (cluster.neededIntervention());
         System.out.println(procedure + ": " + steps);
         int before = cases.size();
         steps.forEach((step, seen) -> {
@@ -198,7 +199,7 @@ public final class ProcedureScenario {
                 }
             }
         });
-        cases.removeIf(one -> !one.makesSense());
+        cases.removeIf(one -> !one.isValid());
         Collections.shuffle(cases, new Random(random.nextLong()));
         Tally tally = tallies.computeIfAbsent(procedure, unused -> new Tally());
         tally.steps = steps.size();
@@ -216,10 +217,10 @@ public final class ProcedureScenario {
     private Map<String, Integer> due(Procedure procedure) {
         Map<String, List<Case>> left =
                 cases.stream().filter(one -> one.procedure == procedure).collect(groupingBy(Case::step));
-        int most = left.values().stream().mapToInt(List::size).max().orElse(0);
+        int maxCases = left.values().stream().mapToInt(List::size).max().orElse(0);
         Map<String, Integer> due = new TreeMap<>();
         left.forEach((step, itsCases) -> {
-            if (itsCases.size() == most) {
+            if (itsCases.size() == maxCases) {
                 due.put(step, 1 + random.nextInt((int) Math.min(MAX_OCCURRENCES, itsCases.get(0).times)));
             }
         });
@@ -236,7 +237,7 @@ public final class ProcedureScenario {
         int another = random.nextInt(Integer.MAX_VALUE);
         Map<String, Integer> due = due(procedure);
         Tally tally = tallies.get(procedure);
-        int struck = NO_NODE;
+        int injected = NO_NODE;
         cluster.steps.hold(due);
         cluster.operator.begin(run.action());
         while (!cluster.operator.isIdle()) {
@@ -250,7 +251,7 @@ public final class ProcedureScenario {
                     Victim.LEADER, leader,
                     Victim.SUBJECT, run.subject(),
                     Victim.ANOTHER, another(cluster, held.node(), another));
-            int before = struck == NO_NODE || cluster.isReady(struck) ? NO_NODE : struck;
+            int before = injected == NO_NODE || cluster.isReady(injected) ? NO_NODE : injected;
             List<Case> possible = cases.stream()
                     .filter(one -> one.procedure == procedure && one.step.equals(held.step()))
                     .filter(one -> cluster.node(victims.get(one.victim)).isAlive())
@@ -264,23 +265,23 @@ public final class ProcedureScenario {
             cases.remove(now);
             due.remove(now.step);
             tally.tried++;
-            struck = victims.get(now.victim);
+            injected = victims.get(now.victim);
             System.out.printf(
                     "%tT %-8s %-28s node %d: %-5s of %-7s node %d",
-                    System.currentTimeMillis(), procedure, now.step, held.node(), now.damage, now.victim, struck);
+                    System.currentTimeMillis(), procedure, now.step, held.node(), now.damage, now.victim, injected);
             System.out.flush();
-            clients.rest(false);
+            clients.throttle(false);
             TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_HOLD_MILLIS)); // so that requests run into it
-            tally.longestNanos = Math.max(tally.longestNanos, interrupt(cluster, now, run, struck));
+            tally.longestNanos = Math.max(tally.longestNanos, interrupt(cluster, now, run, injected));
             System.out.println();
-            clients.rest(true);
+            clients.throttle(true);
             if (now.damage != Fault.LOSS) {
                 cluster.steps.hold(due);
             }
             cluster.repair();
         }
         cluster.steps.release();
-        if (struck == NO_NODE) {
+        if (injected == NO_NODE) {
             System.out.println(procedure + " did not reach " + due);
             for (String step : due.keySet()) {
                 cases.stream()
@@ -309,7 +310,7 @@ public final class ProcedureScenario {
                 ? !node.hasData()
                 : run.absent() == NO_NODE || run.absent() == victim || isNewcomer;
         boolean wasLost = node.isLost;
-        cluster.disturb();
+        cluster.beginFaults();
         node.isLost = true;
         switch (now.damage) {
             case KILL, LOSS -> cluster.kill(victim);
@@ -331,11 +332,11 @@ public final class ProcedureScenario {
             TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_DOWNTIME_MILLIS)); // so that timeouts fire
         }
         boolean isLoss = now.damage == Fault.LOSS && hasMajority;
-        if (isLoss && cluster.spoil(victim)) {
+        if (isLoss && cluster.allowDataLoss(victim)) {
             cluster.wipe(victim);
         }
         node.isLost = (wasLost || isLoss && node.isLeaving) && cluster.members().contains(victim);
-        cluster.calm();
+        cluster.endFaults();
         return waited;
     }
 }

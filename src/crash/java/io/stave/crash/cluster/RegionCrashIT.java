@@ -20,16 +20,16 @@ class RegionCrashIT {
     @Test
     @Tag("long")
     void secondaryRegionTakesOverWithAllReplicatedData() throws Exception {
-        String obstacle = Namespace.obstacle(List.of("ip", "tc", "nsenter"));
-        assumeTrue(obstacle == null, "SKIPPED: " + obstacle);
+        String skipReason = Namespace.skipReason(List.of("ip", "tc", "nsenter"));
+        assumeTrue(skipReason == null, "SKIPPED: " + skipReason);
         Scratch scratch = Scratch.create("regions");
-        try (Jvm trial = Jvm.start(
+        try (Jvm scenario = Jvm.start(
                 Namespace.MACHINE,
                 RegionScenario.class,
                 List.of(),
                 List.of(scratch.path().toString()))) {
-            int exit = trial.join(TIMEOUT);
-            System.out.println(trial.output());
+            int exit = scenario.join(TIMEOUT);
+            System.out.println(scenario.output());
             assertEquals(0, exit, () -> "evidence in " + scratch.path());
             scratch.delete();
         }

@@ -4,7 +4,7 @@ import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Namespace;
 import io.stave.crash.support.Scratch;
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Response;
 import io.stave.crash.support.TestNetwork;
 import io.stave.server.Main;
 import io.stave.server.cluster.ClusterBootstrap;
@@ -93,10 +93,10 @@ public final class RegionScenario {
     }
 
     /** Waits for a condition and prints how long it took. */
-    static void until(Duration patience, String what, Callable<Boolean> condition) throws Exception {
+    static void until(Duration timeout, String what, Callable<Boolean> condition) throws Exception {
         long start = System.nanoTime();
         while (!condition.call()) {
-            if (System.nanoTime() - start > patience.toNanos()) {
+            if (System.nanoTime() - start > timeout.toNanos()) {
                 throw new AssertionError("timed out waiting until " + what);
             }
             TimeUnit.MILLISECONDS.sleep(50);
@@ -108,7 +108,7 @@ public final class RegionScenario {
         return new ServerConnection(new InetSocketAddress(network.address(node), 7379), true, 15_000);
     }
 
-    private Answer ask(int node, String request) throws IOException {
+    private Response send(int node, String request) throws IOException {
         try (ServerConnection connection = connect(node)) {
             return connection.call(new ServerConnection.Request(request + " HTTP/1.1\r\nHost: localhost\r\n\r\n"));
         }
@@ -116,17 +116,17 @@ public final class RegionScenario {
 
     private boolean isReady(int node) {
         try {
-            return ask(node, "GET /readyz").status() == 200;
+            return send(node, "GET /readyz").status() == 200;
         } catch (IOException e) {
             return false;
         }
     }
 
     private long put(ServerConnection connection, String key) throws IOException {
-        Answer answer = connection.call(connection.put(key, new byte[100], Long.MAX_VALUE, false));
-        Matcher version = VERSION.matcher(answer.text());
-        if (!answer.isDone() || !version.find()) {
-            throw new IOException("status " + answer.status());
+        Response response = connection.call(connection.put(key, new byte[100], Long.MAX_VALUE, false));
+        Matcher version = VERSION.matcher(response.text());
+        if (!response.isDone() || !version.find()) {
+            throw new IOException("status " + response.status());
         }
         return Long.parseLong(version.group(1));
     }
@@ -202,7 +202,7 @@ public final class RegionScenario {
                     .mapToLong(i -> {
                         long start = System.nanoTime();
                         try {
-                            Answer unused = connection.call(new ServerConnection.Request(
+                            Response unused = connection.call(new ServerConnection.Request(
                                     "GET /kv/first HTTP/1.1\r\nHost: localhost\r\nX-Consistency-Level: " + level
                                             + "\r\n\r\n"));
                         } catch (IOException e) {
@@ -269,7 +269,9 @@ public final class RegionScenario {
         long atOne = measure(3, "one");
         long atQuorum = measure(3, "quorum");
         System.out.println("a read in eu takes " + atOne + " us at 'one', and " + atQuorum + " at 'quorum'");
-        check(!isFar || atQuorum > DELAY_MILLIS * 1_000 && atOne < DELAY_MILLIS * 1_000, "a read at 'one' avoids the cross-region round trip");
+        check(
+                !isFar || atQuorum > DELAY_MILLIS * 1_000 && atOne < DELAY_MILLIS * 1_000,
+                "a read at 'one' avoids the cross-region round trip");
 
         List<Thread> clients =
                 US.stream().map(node -> new Thread(() -> write(node))).toList();
@@ -283,8 +285,8 @@ public final class RegionScenario {
                     + " ms, and the longest time without a" + " write " + longestPause(start) + " ms");
         }
         // Each change takes one term. An extra election, after the machine stalls, may leave a write unanswered.
-        boolean isAnswered = failed.get() == 0;
-        until("each write has a response", () -> isAnswered || term() > term + 2);
+        boolean allResponded = failed.get() == 0;
+        until("each write has a response", () -> allResponded || term() > term + 2);
         Set<Integer> arrived = Set.copyOf(written.keySet());
         until("a write reaches all nodes", this::reachesAll);
         for (int far : EU) {
@@ -300,8 +302,8 @@ public final class RegionScenario {
         for (Thread client : clients) {
             client.join();
         }
-        goOn(cut, arrived);
-        comeBack();
+        failOver(cut, arrived);
+        failBack();
         nodes.forEach(Jvm::close);
         network.close();
     }
@@ -312,7 +314,7 @@ public final class RegionScenario {
         }
     }
 
-    private void goOn(long cut, Set<Integer> arrived) throws Exception {
+    private void failOver(long cut, Set<Integer> arrived) throws Exception {
         until("eu reports that there is no leader", () -> stave(3, "recover").contains("Nothing was done"));
         until("eu has recovered", () -> stave(3, "recover", "--confirm").contains("The cluster has recovered"));
         until("the nodes in eu are voters", () -> votes(4, EU, EU.size()));
@@ -321,7 +323,7 @@ public final class RegionScenario {
             int lost = 0;
             long last = 0;
             for (Map.Entry<Integer, Long> one : written.entrySet()) {
-                Answer found = connection.call(connection.get("key" + one.getKey()));
+                Response found = connection.call(connection.get("key" + one.getKey()));
                 long earlier = (cut - one.getValue()) / 1_000_000;
                 if (found.isNothing()) {
                     check(!arrived.contains(one.getKey()), "replicated writes are present");
@@ -336,7 +338,7 @@ public final class RegionScenario {
     }
 
     /** The nodes in "us" kept running, and one of them is still their leader. */
-    private void comeBack() throws Exception {
+    private void failBack() throws Exception {
         until("us is ready, unaware of the recovery", () -> isReady(0));
         for (int node = 0; node < NODES; node++) {
             network.heal(node);
@@ -344,9 +346,10 @@ public final class RegionScenario {
         for (int node : US) {
             until(
                     "node " + node + " stays out",
-                    () -> ask(node, "GET /kv/first").status() == 503);
+                    () -> send(node, "GET /kv/first").status() == 503);
             Jvm process = nodes.get(node);
-            until("the node logs the reason", () -> process.output().contains("the cluster was recovered without this node"));
+            until("the node logs the reason", () -> process.output()
+                    .contains("the cluster was recovered without this node"));
         }
         try (ServerConnection connection = connect(3)) {
             check(connection.call(connection.get("after")).isDone(), "eu has kept its data");
@@ -356,6 +359,6 @@ public final class RegionScenario {
         Scratch.deleteAll(data(0));
         nodes.set(0, start(0));
         until("node 0 is back", () -> isReady(0) && votes(3, EU, EU.size() + 1));
-        check(ask(0, "GET /kv/later").value() != null, "the rejoined node has the writes that it missed");
+        check(send(0, "GET /kv/later").value() != null, "the rejoined node has the writes that it missed");
     }
 }

@@ -1,7 +1,7 @@
 package io.stave.crash.cluster;
 
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,17 +18,17 @@ final class RepeatedRequests implements ClientWorkload {
 
     private static final int KEPT = 20;
 
-    private record Answered(Request request, Answer answer) {}
+    private record Completed(Request request, Response response) {}
 
-    private final List<Answered> known = new ArrayList<>();
+    private final List<Completed> known = new ArrayList<>();
 
     /** Records a request's response, if the request was executed. */
-    void add(Request request, Answer answer, SplittableRandom random) {
-        if (answer.isDone() || answer.isUnmet()) {
+    void add(Request request, Response response, SplittableRandom random) {
+        if (response.isDone() || response.isUnmet()) {
             if (known.size() == KEPT) {
                 known.remove(random.nextInt(KEPT));
             }
-            known.add(new Answered(request, answer));
+            known.add(new Completed(request, response));
         }
     }
 
@@ -37,13 +37,13 @@ final class RepeatedRequests implements ClientWorkload {
         if (known.isEmpty() || random.nextInt(AGAIN) > 0) {
             return true;
         }
-        Answered first = known.get(random.nextInt(known.size()));
+        Completed first = known.get(random.nextInt(known.size()));
         boolean other = first.request.value().length > 0 && random.nextInt(4) == 0;
-        Answer answer = at.web().call(other ? withOtherContent(first.request) : first.request);
-        if (!answer.isRefused() && !answer.isUnknown()) {
-            judge(first.request, first.answer, answer, other);
+        Response response = at.web().call(other ? withOtherContent(first.request) : first.request);
+        if (!response.isRefused() && !response.isUnknown()) {
+            check(first.request, first.response, response, other);
         }
-        return !answer.isRefused();
+        return !response.isRefused();
     }
 
     private static Request withOtherContent(Request request) {
@@ -57,7 +57,7 @@ final class RepeatedRequests implements ClientWorkload {
      *
      * @param other whether it was resent with different content
      */
-    static void judge(Request request, Answer first, Answer now, boolean other) {
+    static void check(Request request, Response first, Response now, boolean other) {
         boolean isRight = other
                 ? now.status() == 422
                 : now.status() == first.status() && (first.status() != 200 || now.version() == first.version());

@@ -1,8 +1,8 @@
 package io.stave.crash.cluster;
 
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that a node responds within the documented time. Periods in which it did not even answer a probe are excluded,
- * since its process was paused or starved of CPU.
+ * Checks that a node responds within the documented time. Periods in which it did not even respond to a probe are
+ * excluded, since its process was paused or starved of CPU.
  */
 final class ResponseTimeMonitor implements AutoCloseable {
 
@@ -54,7 +54,7 @@ final class ResponseTimeMonitor implements AutoCloseable {
                         && connection
                                 .call(new Request("GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"))
                                 .isDone()) {
-                    heard(System.nanoTime());
+                    probeSucceeded(System.nanoTime());
                     TimeUnit.MILLISECONDS.sleep(PROBE_MILLIS);
                 }
             } catch (IOException | AssertionError e) {
@@ -70,8 +70,8 @@ final class ResponseTimeMonitor implements AutoCloseable {
         }
     }
 
-    /** Records that the node has answered a probe. */
-    synchronized void heard(long now) {
+    /** Records that the node has responded to a probe. */
+    synchronized void probeSucceeded(long now) {
         if (now - last > TimeUnit.MILLISECONDS.toNanos(SILENT_MILLIS)) {
             silences.add(new Silence(last, now));
             silences.removeIf(silence -> now - silence.to > KEPT_NANOS);
@@ -79,7 +79,7 @@ final class ResponseTimeMonitor implements AutoCloseable {
         last = now;
     }
 
-    /** How long the node did not answer probes within an interval. */
+    /** How long the node did not respond to probes within an interval. */
     private synchronized long silence(long from, long to) {
         long sum = Math.max(0, to - Math.max(from, last));
         for (Silence silence : silences) {
@@ -91,15 +91,15 @@ final class ResponseTimeMonitor implements AutoCloseable {
     /**
      * Checks a response time.
      *
-     * @param answer null if there was no response by {@code end}
+     * @param response null if there was no response by {@code end}
      */
-    void judge(Request request, @Nullable Answer answer, long start, long end) {
+    void check(Request request, @Nullable Response response, long start, long end) {
         long limit = request.before().contains("X-Consistency-Level: all")
                 ? MAX_CONSISTENCY_ALL_SECONDS
-                : answer != null && answer.isRefused() ? MAX_REJECTION_SECONDS : MAX_RESPONSE_SECONDS;
+                : response != null && response.isRefused() ? MAX_REJECTION_SECONDS : MAX_RESPONSE_SECONDS;
         long late = end - start - silence(start, end) - TimeUnit.SECONDS.toNanos(limit);
         if (late > TOLERANCE_NANOS) {
-            throw new AssertionError("node " + node + " returned " + (answer == null ? "nothing" : answer)
+            throw new AssertionError("node " + node + " returned " + (response == null ? "nothing" : response)
                     + " after " + (end - start) / 1_000_000 + " ms; the limit is " + limit + " s");
         }
     }

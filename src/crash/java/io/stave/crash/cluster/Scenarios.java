@@ -23,8 +23,8 @@ final class Scenarios {
     private Scenarios() {}
 
     /** Why a scenario cannot get its own network and disks, or null if it can. */
-    static @Nullable String obstacle() throws Exception {
-        return Namespace.obstacle(TOOLS);
+    static @Nullable String skipReason() throws Exception {
+        return Namespace.skipReason(TOOLS);
     }
 
     /** Parses a scenario's {@code name=value} arguments. */
@@ -41,26 +41,26 @@ final class Scenarios {
      * Runs a scenario. Returns its output if it found a violation, otherwise an empty string.
      *
      * @param isolated whether it gets its own network and disks
-     * @param isWanted whether a violation is expected, so that no evidence needs to be kept
+     * @param violationExpected whether a violation is expected, so that no evidence needs to be kept
      * @param minutes the scenario's own duration
      */
-    static String run(Class<?> main, boolean isolated, boolean isWanted, int minutes, List<String> settings)
+    static String run(Class<?> main, boolean isolated, boolean violationExpected, int minutes, List<String> settings)
             throws Exception {
         Scratch scratch = Scratch.create("cluster");
         List<String> arguments = new ArrayList<>(List.of("directory=" + scratch.path(), "isolated=" + isolated));
         arguments.addAll(settings);
         System.out.println(main.getSimpleName() + " "
                 + arguments.stream().filter(one -> !one.startsWith("release=")).toList());
-        try (Jvm trial = Jvm.start(isolated ? Namespace.MACHINE : List.of(), main, List.of(), arguments)) {
-            int exit = trial.join(TIMEOUT.plusMinutes(minutes));
-            System.out.println(trial.output());
+        try (Jvm scenario = Jvm.start(isolated ? Namespace.MACHINE : List.of(), main, List.of(), arguments)) {
+            int exit = scenario.join(TIMEOUT.plusMinutes(minutes));
+            System.out.println(scenario.output());
             assertTrue(
                     exit == 0 || exit == ClusterScenario.VIOLATION_EXIT_CODE,
-                    () -> "Exit " + exit + ", evidence in " + scratch.path() + ":\n" + trial.output());
-            if (exit == 0 || isWanted) {
+                    () -> "Exit " + exit + ", evidence in " + scratch.path() + ":\n" + scenario.output());
+            if (exit == 0 || violationExpected) {
                 scratch.delete();
             }
-            return exit == 0 ? "" : trial.output();
+            return exit == 0 ? "" : scenario.output();
         }
     }
 }

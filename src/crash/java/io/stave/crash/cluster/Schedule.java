@@ -37,12 +37,12 @@ record Schedule(long clock, int drift, List<Entry> entries) {
      * @param pause the delay before it, in milliseconds
      * @param amount a parameter whose meaning depends on the fault
      */
-    record Entry(int pause, NemesisFault move, int node, int amount) {
+    record Entry(int pause, NemesisFault fault, int node, int amount) {
 
-        private static Entry random(SplittableRandom random, NemesisFault move) {
+        private static Entry random(SplittableRandom random, NemesisFault fault) {
             int pause = random.nextInt(3) == 0 ? 0 : random.nextInt(MAX_PAUSE); // often several at once
             int node = random.nextInt(4) == 0 ? LEADER : random.nextInt(PLACES);
-            return new Entry(pause, move, node, random.nextInt(MAX_AMOUNT));
+            return new Entry(pause, fault, node, random.nextInt(MAX_AMOUNT));
         }
 
         /** Resolves the target node. */
@@ -62,7 +62,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
 
         @Override
         public String toString() {
-            return pause + " " + move + " " + node + " " + amount;
+            return pause + " " + fault + " " + node + " " + amount;
         }
     }
 
@@ -77,28 +77,28 @@ record Schedule(long clock, int drift, List<Entry> entries) {
      * Returns this schedule with one more round. Each round draws from a different subset of the faults, because
      * otherwise kills would erase the states that rare faults build up.
      *
-     * @param mayDivide whether the cluster may be split into shards
+     * @param maySplit whether the cluster may be split into shards
      * @param upgrades whether nodes start on an earlier release
      */
-    Schedule withRound(SplittableRandom random, int length, boolean mayDivide, boolean upgrades) {
-        List<NemesisFault> moves = new ArrayList<>();
-        for (NemesisFault move : NemesisFault.values()) {
-            if (NemesisFault.REPAIRS.contains(move)) {
-                moves.addAll(Collections.nCopies(move.weight / 2, move));
-            } else if (upgrades && move == NemesisFault.RESTART) {
-                moves.addAll(Collections.nCopies(move.weight, move));
+    Schedule withRound(SplittableRandom random, int length, boolean maySplit, boolean upgrades) {
+        List<NemesisFault> faults = new ArrayList<>();
+        for (NemesisFault fault : NemesisFault.values()) {
+            if (NemesisFault.REPAIRS.contains(fault)) {
+                faults.addAll(Collections.nCopies(fault.weight / 2, fault));
+            } else if (upgrades && fault == NemesisFault.RESTART) {
+                faults.addAll(Collections.nCopies(fault.weight, fault));
             } else if (random.nextBoolean()
-                    && (mayDivide || move != NemesisFault.DIVIDE)
-                    && (!upgrades || NemesisFault.DURING_UPGRADES.contains(move))) {
-                moves.addAll(Collections.nCopies(move.weight, move));
+                    && (maySplit || fault != NemesisFault.SPLIT_SHARD)
+                    && (!upgrades || NemesisFault.DURING_UPGRADES.contains(fault))) {
+                faults.addAll(Collections.nCopies(fault.weight, fault));
             }
         }
         List<Entry> more = new ArrayList<>(entries);
         for (int i = 0; i < length; i++) {
-            more.add(Entry.random(random, moves.get(random.nextInt(moves.size()))));
+            more.add(Entry.random(random, faults.get(random.nextInt(faults.size()))));
         }
         NemesisFault ending = upgrades
-                ? NemesisFault.GO_ON_WITHOUT
+                ? NemesisFault.RUN_WITHOUT_ONE_NODE
                 : NemesisFault.ENDINGS.get(random.nextInt(NemesisFault.ENDINGS.size()));
         more.add(Entry.random(random, ending));
         return new Schedule(clock, drift, more);
@@ -120,7 +120,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
     List<Schedule> rounds() {
         List<Schedule> rounds = new ArrayList<>();
         for (int from = 0, to = 1; to <= entries.size(); to++) {
-            if (to == entries.size() || NemesisFault.ENDINGS.contains(entries.get(to - 1).move)) {
+            if (to == entries.size() || NemesisFault.ENDINGS.contains(entries.get(to - 1).fault)) {
                 rounds.add(new Schedule(clock, drift, entries.subList(from, to)));
                 from = to;
             }
@@ -167,7 +167,7 @@ record Schedule(long clock, int drift, List<Entry> entries) {
         List<Entry> left = new ArrayList<>(entries.subList(0, from));
         int pause = entries.subList(from, to).stream().mapToInt(Entry::pause).sum();
         for (Entry entry : entries.subList(to, entries.size())) {
-            left.add(new Entry(entry.pause + pause, entry.move, entry.node, entry.amount));
+            left.add(new Entry(entry.pause + pause, entry.fault, entry.node, entry.amount));
             pause = 0;
         }
         return new Schedule(clock, drift, left);
@@ -176,25 +176,25 @@ record Schedule(long clock, int drift, List<Entry> entries) {
     /** Injects the faults of one round and waits until the cluster has recovered. */
     void play(TestCluster cluster, ClusterClients clients) throws IOException, InterruptedException {
         for (Entry entry : entries) {
-            if (entry.move == NemesisFault.OLD_COPY) {
+            if (entry.fault == NemesisFault.OLD_COPY) {
                 cluster.copy(entry.node(cluster));
                 break;
             }
         }
-        cluster.disturb();
-        clients.rest(false);
+        cluster.beginFaults();
+        clients.throttle(false);
         for (Entry entry : entries) {
             TimeUnit.MILLISECONDS.sleep(entry.pause);
-            clients.rest(entry.move.weight == 0);
+            clients.throttle(entry.fault.weight == 0);
             int node = entry.node(cluster);
-            System.out.printf("  %tT %s %d%n", System.currentTimeMillis(), entry.move, node); // to match the node logs
-            entry.move.make(cluster, node, entry.amount);
+            System.out.printf("  %tT %s %d%n", System.currentTimeMillis(), entry.fault, node); // to match the node logs
+            entry.fault.make(cluster, node, entry.amount);
         }
         System.out.printf("  %tT cluster healed%n", System.currentTimeMillis());
-        clients.rest(true);
+        clients.throttle(true);
         cluster.heal(cluster.probes::allShowWitness);
         cluster.probes.awaitService(node -> false);
-        cluster.tokens.judge();
+        cluster.tokens.check();
     }
 
     /** The format that {@link #parse} reads. */

@@ -11,15 +11,16 @@ import org.junit.jupiter.api.Test;
 /** Tests that a printed schedule can be replayed, and that a failing one is shrunk. */
 class ScheduleTest {
 
-    private static final Schedule TWO_ROUNDS = Schedule.parse("-5 7: 1 DIVIDE 0 0; 2 KILL 1 0; 3 GO_AROUND 0 0; "
-            + "4 CUT 2 0; 5 START 1 0; 6 PAUSE 0 0; 7 GO_ON_WITHOUT 0 0");
+    private static final Schedule TWO_ROUNDS =
+            Schedule.parse("-5 7: 1 SPLIT_SHARD 0 0; 2 KILL 1 0; 3 RUN_WITHOUT_ONE_LINK 0 0; "
+                    + "4 CUT 2 0; 5 START 1 0; 6 PAUSE 0 0; 7 RUN_WITHOUT_ONE_NODE 0 0");
 
-    private static List<NemesisFault> moves(Schedule schedule) {
-        return schedule.entries().stream().map(Entry::move).toList();
+    private static List<NemesisFault> faults(Schedule schedule) {
+        return schedule.entries().stream().map(Entry::fault).toList();
     }
 
-    private static Schedule needing(NemesisFault... moves) {
-        return TWO_ROUNDS.shortened(part -> moves(part).containsAll(List.of(moves)));
+    private static Schedule needing(NemesisFault... faults) {
+        return TWO_ROUNDS.shortened(part -> faults(part).containsAll(List.of(faults)));
     }
 
     @Test
@@ -43,12 +44,12 @@ class ScheduleTest {
     @Test
     void shrinkingKeepsNecessaryFaultsOfEarlierRounds() {
         assertEquals(
-                List.of(NemesisFault.DIVIDE, NemesisFault.PAUSE),
-                moves(needing(NemesisFault.DIVIDE, NemesisFault.PAUSE)));
+                List.of(NemesisFault.SPLIT_SHARD, NemesisFault.PAUSE),
+                faults(needing(NemesisFault.SPLIT_SHARD, NemesisFault.PAUSE)));
     }
 
     @Test
     void irreproducibleScheduleIsNotShrunk() {
-        assertSame(TWO_ROUNDS, needing(NemesisFault.ROT));
+        assertSame(TWO_ROUNDS, needing(NemesisFault.BIT_ROT));
     }
 }

@@ -1,7 +1,7 @@
 package io.stave.crash.cluster;
 
 import io.stave.crash.check.RateLimitHistory;
-import io.stave.crash.support.ServerConnection.Answer;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.function.IntFunction;
@@ -51,17 +51,17 @@ final class ScriptWorkload implements ClientWorkload {
         RateLimitHistory allowance = allowances.apply(number);
         String key = "{allowance-" + number + "}";
         long before = allowance.ask();
-        Answer answer = at.redis().call("EVAL \"" + SCRIPT + "\" 2 " + key + " " + key + "hash");
-        if (answer.isRefused()) {
+        Response response = at.redis().call("EVAL \"" + SCRIPT + "\" 2 " + key + " " + key + "hash");
+        if (response.isRefused()) {
             allowance.refused();
-        } else if (answer.status() == 200) {
-            long turn = answer.number();
-            if (answer.elements().get(1).number() != turn) {
-                throw new AssertionError("a script was applied only in part, before permit " + turn + " of " + key);
+        } else if (response.status() == 200) {
+            long permit = response.number();
+            if (response.elements().get(1).number() != permit) {
+                throw new AssertionError("a script was applied only in part, before permit " + permit + " of " + key);
             }
-            allowance.answered(turn, before);
-            number += turn == 0 ? 1 : 0;
+            allowance.checkResponse(permit, before);
+            number += permit == 0 ? 1 : 0;
         }
-        return !answer.isRefused();
+        return !response.isRefused();
     }
 }

@@ -118,10 +118,10 @@ class ServerCrashIT {
         for (int i = 0; i < CLIENTS; i++) {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
                 long found = call(socket, "INCRBY counter-" + i + " 0");
-                long answered = acknowledged[i].getAndSet(found);
+                long lastAcknowledged = acknowledged[i].getAndSet(found);
                 assertTrue(
-                        found == answered || found == answered + 1,
-                        "counter " + i + " was acknowledged as " + answered + " but is " + found);
+                        found == lastAcknowledged || found == lastAcknowledged + 1,
+                        "counter " + i + " was acknowledged as " + lastAcknowledged + " but is " + found);
             }
         }
     }
@@ -129,11 +129,11 @@ class ServerCrashIT {
     private static long call(Socket socket, String command) throws IOException {
         OutputStream out = socket.getOutputStream();
         out.write((command + "\r\n").getBytes(US_ASCII));
-        String answer = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII), 64).readLine();
-        if (answer == null) {
+        String response = new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII), 64).readLine();
+        if (response == null) {
             throw new IOException("the connection has ended");
         }
-        assertTrue(answer.startsWith(":"), answer);
-        return Long.parseLong(answer.substring(1));
+        assertTrue(response.startsWith(":"), response);
+        return Long.parseLong(response.substring(1));
     }
 }

@@ -9,8 +9,8 @@ import io.stave.TestDepth;
 import io.stave.crash.support.Jvm;
 import io.stave.crash.support.Scratch;
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import io.stave.server.Main;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,18 +41,18 @@ class ServerLoadCrashIT {
     private static final Pattern PORTS = Pattern.compile("127.0.0.1:(\\d+)/kv(?s:.*)redis-cli -p (\\d+)");
 
     private final int kills = TestDepth.of(2, 10, 200);
-    private final int mostRequests = TestDepth.of(1_000, 20_000, 20_000);
+    private final int maxRequests = TestDepth.of(1_000, 20_000, 20_000);
     private final long seed = Long.getLong("stave.crash.seed", System.nanoTime());
     private final SplittableRandom random = new SplittableRandom(seed);
 
-    private final Semaphore answered = new Semaphore(0);
+    private final Semaphore responses = new Semaphore(0);
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private volatile boolean enough;
 
     /** The increments of the shared counter that were acknowledged, and those with an unknown outcome. */
     private final AtomicLong counted = new AtomicLong();
 
-    private final AtomicLong unsure = new AtomicLong();
+    private final AtomicLong indeterminate = new AtomicLong();
 
     /** A possible state of a key. A negative length means absent. */
     private record Content(long number, int length, long expiry) {
@@ -64,7 +64,7 @@ class ServerLoadCrashIT {
             return bytes;
         }
 
-        boolean explains(Answer found, long before, long after) {
+        boolean explains(Response found, long before, long after) {
             return found.value() == null
                     ? length < 0 || expiry <= after
                     : length == found.value().length && expiry > before && Arrays.equals(bytes(), found.value());
@@ -104,13 +104,13 @@ class ServerLoadCrashIT {
                 }
                 while (!enough) {
                     step(choice.nextInt(KEYS), choice.nextBoolean() ? http : redis);
-                    answered.release();
+                    responses.release();
                 }
             } catch (IOException e) {
                 // The server was killed.
             } catch (Throwable e) {
                 failure.compareAndSet(null, e);
-                answered.release(mostRequests);
+                responses.release(maxRequests);
             }
         }
 
@@ -137,7 +137,7 @@ class ServerLoadCrashIT {
         /** Returns false if the read was rejected. */
         private boolean read(int key, ServerConnection server) throws IOException {
             long before = System.currentTimeMillis();
-            Answer found = server.call(server.get(name(key)));
+            Response found = server.call(server.get(name(key)));
             long after = System.currentTimeMillis();
             if (found.isRefused()) {
                 return false;
@@ -161,15 +161,15 @@ class ServerLoadCrashIT {
                 if (whole) {
                     possible.get(key).add(next);
                 }
-                server.leaveAfter(request, whole ? request.length() : choice.nextLong(request.length()), choice);
+                server.disconnectAfter(request, whole ? request.length() : choice.nextLong(request.length()), choice);
                 return;
             }
             possible.get(key).add(next);
-            Answer answer = server.call(request);
-            if (!answer.isUnknown()) {
+            Response response = server.call(request);
+            if (!response.isUnknown()) {
                 possible.get(key).remove(next);
             }
-            if (answer.isDone()) {
+            if (response.isDone()) {
                 known[key] = next;
             }
         }
@@ -180,26 +180,26 @@ class ServerLoadCrashIT {
 
         /** Increments the shared counter, with or without a transaction. */
         private void count() throws IOException {
-            unsure.incrementAndGet();
-            Answer answer;
+            indeterminate.incrementAndGet();
+            Response response;
             if (choice.nextBoolean()) {
-                answer = redis.call("INCR count");
+                response = redis.call("INCR count");
             } else {
                 redis.call("WATCH count");
-                Answer found = redis.call("GET count");
+                Response found = redis.call("GET count");
                 redis.call("MULTI");
                 redis.call("SET count " + (found.number() + 1));
-                answer = redis.call(found.isRefused() ? "DISCARD" : "EXEC");
+                response = redis.call(found.isRefused() ? "DISCARD" : "EXEC");
                 if (found.isRefused()) {
-                    unsure.decrementAndGet();
+                    indeterminate.decrementAndGet();
                     return;
                 }
             }
-            if (answer.isDone() && !answer.isNothing()) {
+            if (response.isDone() && !response.isNothing()) {
                 counted.incrementAndGet();
             }
-            if (!answer.isUnknown()) {
-                unsure.decrementAndGet();
+            if (!response.isUnknown()) {
+                indeterminate.decrementAndGet();
             }
         }
     }
@@ -262,20 +262,21 @@ class ServerLoadCrashIT {
             try (ServerConnection connection = new ServerConnection(redis, false)) {
                 long found = connection.call("GET count").number();
                 assertTrue(
-                        found >= counted.get() && found <= counted.get() + unsure.get(),
-                        found + " increments found, " + counted + " acknowledged, " + unsure + " with unknown outcome");
+                        found >= counted.get() && found <= counted.get() + indeterminate.get(),
+                        found + " increments found, " + counted + " acknowledged, " + indeterminate
+                                + " with unknown outcome");
                 counted.set(found);
-                unsure.set(0);
+                indeterminate.set(0);
             }
             enough = false;
-            answered.drainPermits();
+            responses.drainPermits();
             List<Thread> threads = new ArrayList<>();
             for (Client client : clients) {
                 Thread thread = new Thread(() -> client.run(http, redis), "client-" + client.number);
                 thread.start();
                 threads.add(thread);
             }
-            answered.acquire(random.nextInt(10, mostRequests));
+            responses.acquire(random.nextInt(10, maxRequests));
             if (killed) {
                 assertEquals(Jvm.KILLED, server.kill(), server::output);
             }
@@ -288,19 +289,19 @@ class ServerLoadCrashIT {
             }
             assertFalse(server.output().contains("OutOfMemoryError"), server::output);
             if (!killed) {
-                awaitRest(http);
+                awaitIdle(http);
             }
         }
     }
 
     /** Waits until requests no longer hold any memory. */
-    private static void awaitRest(int port) throws IOException {
+    private static void awaitIdle(int port) throws IOException {
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
-        String figures = "";
+        String metrics = "";
         try (ServerConnection connection = new ServerConnection(port, true)) {
-            while (!figures.contains("stave_server_request_memory 0.0\n")) {
-                assertTrue(System.nanoTime() < deadline, figures);
-                figures = new String(
+            while (!metrics.contains("stave_server_request_memory 0.0\n")) {
+                assertTrue(System.nanoTime() < deadline, metrics);
+                metrics = new String(
                         connection
                                 .call(new Request("GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n"))
                                 .value(),

@@ -32,7 +32,7 @@ final class StallDetector {
     }
 
     /** {@return the earliest time at which the response just read can have arrived: now, unless there was a stall} */
-    static long answered(long asked) {
+    static long earliestArrival(long asked) {
         long now = System.nanoTime();
         return now - ticked > STALL_NANOS || stalled - asked > 0 ? asked : now;
     }

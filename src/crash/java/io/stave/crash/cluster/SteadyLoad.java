@@ -1,8 +1,8 @@
 package io.stave.crash.cluster;
 
 import io.stave.crash.support.ServerConnection;
-import io.stave.crash.support.ServerConnection.Answer;
 import io.stave.crash.support.ServerConnection.Request;
+import io.stave.crash.support.ServerConnection.Response;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ final class SteadyLoad implements AutoCloseable {
     private static final int LENGTH = 1_000;
 
     private static final int TRIES = 5;
-    private static final int ANSWER_MILLIS = 3_000;
+    private static final int RESPONSE_TIMEOUT_MILLIS = 3_000;
     private static final int FIRST_PAUSE_MILLIS = 50;
 
     /** The request types and their share of the load. */
@@ -38,12 +38,12 @@ final class SteadyLoad implements AutoCloseable {
         WRITE("write", "quorum", 1),
         WRITE_ONE("write", "one", 1);
 
-        final String verb;
+        final String method;
         final String level;
         final int share;
 
-        Kind(String verb, String level, int share) {
-            this.verb = verb;
+        Kind(String method, String level, int share) {
+            this.method = method;
             this.level = level;
             this.share = share;
         }
@@ -112,7 +112,7 @@ final class SteadyLoad implements AutoCloseable {
     private volatile double perNano = 1; // every request is overdue, so no client waits
     private volatile long start;
     private volatile boolean isHealed;
-    private volatile long troubleUntil;
+    private volatile long faultUntil;
     private volatile boolean closed;
 
     /** Creates a load on these nodes. */
@@ -135,17 +135,17 @@ final class SteadyLoad implements AutoCloseable {
         while (next.get() < KEYS) {
             TimeUnit.MILLISECONDS.sleep(100);
         }
-        double rate = most(seconds) * part;
+        double rate = maxThroughput(seconds) * part;
         tallies.replaceAll((kind, tally) -> new Tally());
         start = System.nanoTime() - (long) (next.get() / rate * 1e9);
         perNano = rate / 1e9;
-        trouble();
+        faultStarted();
         heal();
         return rate;
     }
 
     /** Measures closed-loop throughput in requests per second, after an equally long warm-up. */
-    double most(int seconds) throws InterruptedException {
+    double maxThroughput(int seconds) throws InterruptedException {
         start = System.nanoTime();
         perNano = 1;
         TimeUnit.SECONDS.sleep(seconds);
@@ -155,9 +155,9 @@ final class SteadyLoad implements AutoCloseable {
     }
 
     /** Marks the start of a fault. It ends when the cluster is healed and no request is overdue. */
-    void trouble() {
+    void faultStarted() {
         isHealed = false;
-        troubleUntil = start + Long.MAX_VALUE / 2;
+        faultUntil = start + Long.MAX_VALUE / 2;
     }
 
     void heal() {
@@ -179,7 +179,7 @@ final class SteadyLoad implements AutoCloseable {
             long due = start + (long) (number / perNano);
             if (isHealed && due - System.nanoTime() > 0) {
                 isHealed = false;
-                troubleUntil = due;
+                faultUntil = due;
             }
             for (long left = due - System.nanoTime(); left > 0 && !closed; left = due - System.nanoTime()) {
                 LockSupport.parkNanos(left);
@@ -192,10 +192,10 @@ final class SteadyLoad implements AutoCloseable {
                     node = (node + 1) % nodes.size();
                     LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos((long) FIRST_PAUSE_MILLIS << i - 1));
                 }
-                isDone = ask(connection, nodes.get(node), kind, number < KEYS ? number : random.nextInt(KEYS));
+                isDone = send(connection, nodes.get(node), kind, number < KEYS ? number : random.nextInt(KEYS));
             }
             if (isDone) {
-                tally.add((System.nanoTime() - due) / 1_000, due - troubleUntil >= 0);
+                tally.add((System.nanoTime() - due) / 1_000, due - faultUntil >= 0);
             } else if (!closed) {
                 tally.failed.incrementAndGet();
             }
@@ -203,19 +203,20 @@ final class SteadyLoad implements AutoCloseable {
         close(connection[0]);
     }
 
-    private static boolean ask(@Nullable ServerConnection[] connection, InetSocketAddress node, Kind kind, long which) {
+    private static boolean send(
+            @Nullable ServerConnection[] connection, InetSocketAddress node, Kind kind, long which) {
         try {
             if (connection[0] == null) {
-                connection[0] = new ServerConnection(node, true, ANSWER_MILLIS);
+                connection[0] = new ServerConnection(node, true, RESPONSE_TIMEOUT_MILLIS);
             }
             String key = "/kv/steady-" + which + " HTTP/1.1\r\nHost: localhost\r\nX-Consistency-Level: " + kind.level
                     + "\r\n";
-            Answer answer = connection[0].call(
-                    kind.verb.equals("read")
+            Response response = connection[0].call(
+                    kind.method.equals("read")
                             ? new Request("GET " + key + "\r\n")
                             : new Request(
                                     "PUT " + key + "Content-Length: " + LENGTH + "\r\n\r\n", new byte[LENGTH], ""));
-            if (answer.isDone() || answer.status() == 202) {
+            if (response.isDone() || response.status() == 202) {
                 return true;
             }
         } catch (IOException | AssertionError e) {
@@ -244,14 +245,14 @@ final class SteadyLoad implements AutoCloseable {
         StringBuilder table = new StringBuilder("| | requests | answered | p95 | longest | outside failovers "
                 + "| p50 | p95 | p99 |\n|---|--:|--:|--:|--:|--:|--:|--:|--:|\n");
         tallies.forEach((kind, tally) -> {
-            long answered = tally.all.count();
-            long all = answered + tally.failed.get();
+            long succeeded = tally.all.count();
+            long all = succeeded + tally.failed.get();
             table.append(String.format(
                     "| %s at `%s` | %,d | %.4f %% | %.1f ms | %.1f s | %.0f %% | %.1f ms | %.1f ms | %.1f ms |%n",
-                    kind.verb,
+                    kind.method,
                     kind.level,
                     all,
-                    100.0 * answered / Math.max(1, all),
+                    100.0 * succeeded / Math.max(1, all),
                     tally.all.percentile(0.95),
                     tally.longest.get() / 1e6,
                     100.0 * tally.calm.count() / Math.max(1, all),

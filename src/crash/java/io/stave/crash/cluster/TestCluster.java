@@ -76,7 +76,7 @@ final class TestCluster implements AutoCloseable {
         SLOW_LINK,
         FULL_DISK,
         SWITCH,
-        DIVIDE,
+        SPLIT_SHARD,
         UPGRADE,
         TOKEN
     }
@@ -90,9 +90,9 @@ final class TestCluster implements AutoCloseable {
     private final SortedSet<Integer> members = new ConcurrentSkipListSet<>(List.of(0, 1, 2));
 
     /** The node that has lost data, or {@link #NO_NODE}. */
-    private volatile int spoilt = NO_NODE;
+    private volatile int nodeWithDataLoss = NO_NODE;
 
-    private volatile boolean wasHelped;
+    private volatile boolean neededIntervention;
 
     /** A token with all rights, or an empty string if none is needed. */
     private String token = "";
@@ -103,7 +103,7 @@ final class TestCluster implements AutoCloseable {
     final ClusterOperator operator = new ClusterOperator(this);
     final Probes probes = new Probes(this);
     final Tokens tokens = new Tokens(this);
-    private final Map<NodeEvent, Integer> deeds = new ConcurrentSkipListMap<>();
+    private final Map<NodeEvent, Integer> events = new ConcurrentSkipListMap<>();
 
     /**
      * Creates the hosts.
@@ -171,8 +171,8 @@ final class TestCluster implements AutoCloseable {
         try (ServerConnection connection =
                 new ServerConnection(http().get(node), true, 5_000).logIn(path.equals("/readyz") ? "" : token)) {
             String head = method + " " + path + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n";
-            byte[] said = connection.call(new ServerConnection.Request(head)).value();
-            return said == null ? "" : new String(said, StandardCharsets.UTF_8);
+            byte[] output = connection.call(new ServerConnection.Request(head)).value();
+            return output == null ? "" : new String(output, StandardCharsets.UTF_8);
         } catch (IOException e) {
             return "";
         }
@@ -190,19 +190,19 @@ final class TestCluster implements AutoCloseable {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() > deadline) {
-                throw new AssertionError("timed out waiting for a condition\n" + operator.sees() + output());
+                throw new AssertionError("timed out waiting for a condition\n" + operator.describeState() + output());
             }
             TimeUnit.MILLISECONDS.sleep(50);
         }
     }
 
-    /** Starts a period of faults. Until {@link #calm}, no progress is required. */
-    void disturb() {
+    /** Starts a period of faults. Until {@link #endFaults}, no progress is required. */
+    void beginFaults() {
         calmSince = Long.MAX_VALUE;
     }
 
     /** Ends the period of faults. */
-    void calm() {
+    void endFaults() {
         calmSince = System.nanoTime();
     }
 
@@ -250,8 +250,8 @@ final class TestCluster implements AutoCloseable {
                 .toList();
     }
 
-    Map<NodeEvent, Integer> deeds() {
-        return deeds;
+    Map<NodeEvent, Integer> events() {
+        return events;
     }
 
     TestNode node(int which) {
@@ -259,18 +259,18 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Counts an event for the report. */
-    void did(NodeEvent deed) {
-        deeds.merge(deed, 1, Integer::sum);
+    void recordEvent(NodeEvent event) {
+        events.merge(event, 1, Integer::sum);
     }
 
-    private TestNode did(NodeEvent deed, int node) {
-        did(deed);
+    private TestNode recordEvent(NodeEvent event, int node) {
+        recordEvent(event);
         return nodes.get(node);
     }
 
     /** Whether every node has had a replica of all data so far. */
-    boolean hasAllEverywhere() {
-        return !deeds.containsKey(NodeEvent.DIVIDE)
+    boolean isFullyReplicated() {
+        return !events.containsKey(NodeEvent.SPLIT_SHARD)
                 || nodes.get(NODES).process == null && nodes.stream().allMatch(node -> node.losses.get() == 0);
     }
 
@@ -324,7 +324,7 @@ final class TestCluster implements AutoCloseable {
 
     void kill(int... which) throws InterruptedException {
         for (int i : which) {
-            TestNode node = did(NodeEvent.KILL, i);
+            TestNode node = recordEvent(NodeEvent.KILL, i);
             if (node.process != null) {
                 int unused = node.process.kill();
             }
@@ -333,7 +333,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Sends SIGTERM and waits for a clean exit. */
     void stop(int which) throws IOException, InterruptedException {
-        TestNode node = did(NodeEvent.STOP, which);
+        TestNode node = recordEvent(NodeEvent.STOP, which);
         node.process.terminate();
         int exit = node.process.join(TIMEOUT);
         if (exit != 0) {
@@ -344,7 +344,7 @@ final class TestCluster implements AutoCloseable {
     /** Switches a node to the release under test at its next start. */
     void upgrade(int which) {
         if (isOld(which)) {
-            did(NodeEvent.UPGRADE, which).classPath = System.getProperty("java.class.path");
+            recordEvent(NodeEvent.UPGRADE, which).classPath = System.getProperty("java.class.path");
         }
     }
 
@@ -373,31 +373,31 @@ final class TestCluster implements AutoCloseable {
      * Whether a node may lose its data, which requires that no other node has lost any since the cluster was last
      * healthy. Data lost by a majority is unrecoverable.
      */
-    boolean spoil(int which) {
+    boolean allowDataLoss(int which) {
         if (nodes.get(which).isLeaving) {
             return false;
         }
-        if (spoilt == NO_NODE) {
-            spoilt = which;
+        if (nodeWithDataLoss == NO_NODE) {
+            nodeWithDataLoss = which;
         }
-        return spoilt == which;
+        return nodeWithDataLoss == which;
     }
 
     /** Records that a stopped node has lost the data that only it had. */
-    void hasForgotten(int which) {
+    void recordDataLoss(int which) {
         nodes.get(which).losses.incrementAndGet();
         clients.plain().loseHandedOff(which);
     }
 
     /** Rolls a stopped node back to its copy. */
     void putBack(int which) throws IOException {
-        hasForgotten(which);
+        recordDataLoss(which);
         nodes.get(which).putBack();
     }
 
     /** The node that has lost data since the cluster was last healthy, or {@link #NO_NODE}. */
-    int spoilt() {
-        return spoilt;
+    int nodeWithDataLoss() {
+        return nodeWithDataLoss;
     }
 
     /** Loses all nodes but one, at a moment when the survivor has every acknowledged write. */
@@ -422,13 +422,13 @@ final class TestCluster implements AutoCloseable {
 
     /** Deletes all data of a stopped node. */
     void wipe(int which) throws IOException {
-        hasForgotten(which);
-        did(NodeEvent.WIPE, which).wipe();
+        recordDataLoss(which);
+        recordEvent(NodeEvent.WIPE, which).wipe();
     }
 
     /** Flips a bit in a file of a stopped node. */
     void damage(int which, SplittableRandom random) throws IOException {
-        did(NodeEvent.DAMAGE, which).damage(random);
+        recordEvent(NodeEvent.DAMAGE, which).damage(random);
     }
 
     /** Runs a backup on a node while clients write, and checks it against their responses. */
@@ -438,13 +438,13 @@ final class TestCluster implements AutoCloseable {
 
     /** Starts uploading a large value to a node. */
     Thread upload(int which, SplittableRandom random) {
-        TestNode unused = did(NodeEvent.UPLOAD, which);
+        TestNode unused = recordEvent(NodeEvent.UPLOAD, which);
         return clients.upload(which, random);
     }
 
     /** Makes clients disconnect before the response and resend the request. */
-    void loseAnswers() {
-        clients.loseAnswers(true);
+    void dropResponses() {
+        clients.dropResponses(true);
     }
 
     /** Waits until a node serves clients or has failed to start. */
@@ -460,20 +460,20 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Waits until a node has logged a message. Pass the current wording, and that of 0.3.0 if it differs. */
-    void await(int which, String... wordings) throws InterruptedException {
+    void await(int which, String... messages) throws InterruptedException {
         Jvm process = nodes.get(which).process;
-        process.await(TIMEOUT, () -> Stream.of(wordings).anyMatch(process.output()::contains), wordings[0]);
+        process.await(TIMEOUT, () -> Stream.of(messages).anyMatch(process.output()::contains), messages[0]);
     }
 
     void pause(int which) throws IOException, InterruptedException {
-        did(NodeEvent.PAUSE, which).pause();
+        recordEvent(NodeEvent.PAUSE, which).pause();
     }
 
     /** Simultaneously kills some nodes and discards their unsynced data. */
     synchronized void cutPower(int... which) throws IOException, InterruptedException {
         for (int i : which) {
             // An fsync interrupted by the power cut reports success, so the node must not run afterwards.
-            TestNode node = did(NodeEvent.POWER_CUT, i);
+            TestNode node = recordEvent(NodeEvent.POWER_CUT, i);
             if (node.runs()) {
                 node.process.pause();
             }
@@ -493,7 +493,7 @@ final class TestCluster implements AutoCloseable {
 
     /** Drops all packets from one node to another. */
     void cut(int from, int to) throws IOException {
-        TestNode unused = did(NodeEvent.CUT_LINK, from);
+        TestNode unused = recordEvent(NodeEvent.CUT_LINK, from);
         network.cut(from, to);
     }
 
@@ -510,7 +510,7 @@ final class TestCluster implements AutoCloseable {
     }
 
     void slowNetwork(int node, int kilobits) throws IOException {
-        TestNode unused = did(NodeEvent.SLOW_LINK, node);
+        TestNode unused = recordEvent(NodeEvent.SLOW_LINK, node);
         network.slow(node, kilobits);
     }
 
@@ -522,12 +522,12 @@ final class TestCluster implements AutoCloseable {
 
     /** Fills a node's disk. */
     void fill(int node) throws IOException {
-        did(NodeEvent.FULL_DISK, node).fill();
+        recordEvent(NodeEvent.FULL_DISK, node).fill();
     }
 
     /** Activates a {@code cluster.btm} rule on a node; see {@link FaultSwitches}. */
     void turnOn(int node, String name, long value) throws IOException {
-        did(NodeEvent.SWITCH, node).turnOn(name, value);
+        recordEvent(NodeEvent.SWITCH, node).turnOn(name, value);
     }
 
     /** Kills a node and keeps it down until {@link #heal}. */
@@ -546,30 +546,30 @@ final class TestCluster implements AutoCloseable {
     /** Heals the cluster and also waits for an additional condition. */
     void heal(BooleanSupplier more) throws IOException, InterruptedException {
         healAllBut(NO_NODE);
-        calm();
+        endFaults();
         awaitWhole(more);
-        if (spoilt != NO_NODE && nodes.get(spoilt).hasRotted) {
+        if (nodeWithDataLoss != NO_NODE && nodes.get(nodeWithDataLoss).hasBitRot) {
             // Old copies of a value are corrupt too, and the node could hit them while another node has a fault.
-            kill(spoilt);
-            wipe(spoilt);
+            kill(nodeWithDataLoss);
+            wipe(nodeWithDataLoss);
             awaitWhole(more);
         }
-        if (spoilt != NO_NODE) {
+        if (nodeWithDataLoss != NO_NODE) {
             // A rejoining node abandons the hand-offs that it accepted before it noticed its data loss.
-            clients.plain().loseHandedOff(spoilt);
+            clients.plain().loseHandedOff(nodeWithDataLoss);
         }
         for (int node : members) {
             nodes.get(node).requireNoLoss();
         }
-        spoilt = NO_NODE;
-        wasHelped = false;
+        nodeWithDataLoss = NO_NODE;
+        neededIntervention = false;
     }
 
     /** Ends all faults of the network and of all nodes but one. Starts no node. */
     void healAllBut(int left) throws IOException, InterruptedException {
         healNetwork();
         if (clients != null) {
-            clients.loseAnswers(false);
+            clients.dropResponses(false);
         }
         for (int i = 0; i < MAX_NODES; i++) {
             if (i != left) {
@@ -580,7 +580,7 @@ final class TestCluster implements AutoCloseable {
 
     private void awaitWhole(BooleanSupplier more) throws InterruptedException {
         await(() -> {
-            members.forEach(this::tend);
+            members.forEach(this::revive);
             return operator.isIdle() && members.stream().allMatch(this::isReady) && more.getAsBoolean();
         });
     }
@@ -589,20 +589,20 @@ final class TestCluster implements AutoCloseable {
      * Starts a stopped node and follows the advice of one that has lost data. A node asks for a restart if it notices
      * the loss only while running, and for an empty directory if its own is damaged.
      */
-    synchronized void tend(int which) {
+    synchronized void revive(int which) {
         TestNode node = nodes.get(which);
         node.requireNoDifference();
         try {
-            if (which == spoilt && node.hasSaid("empty its directory")) {
+            if (which == nodeWithDataLoss && node.hasLogged("empty its directory")) {
                 kill(which);
                 wipe(which);
-                wasHelped = true;
-            } else if ((which == spoilt || spoilt == NO_NODE && node.losses.get() > 0)
+                neededIntervention = true;
+            } else if ((which == nodeWithDataLoss || nodeWithDataLoss == NO_NODE && node.losses.get() > 0)
                     && node.isAlive()
-                    && node.hasSaid("Restart it, and it will rejoin", "Restart it: then it joins")) {
+                    && node.hasLogged("Restart it, and it will rejoin", "Restart it: then it joins")) {
                 kill(which);
                 clients.plain().loseHandedOff(which);
-                wasHelped = true;
+                neededIntervention = true;
             }
         } catch (IOException | InterruptedException e) {
             throw new AssertionError("node " + which + " cannot be repaired", e);
@@ -611,8 +611,8 @@ final class TestCluster implements AutoCloseable {
     }
 
     /** Whether a node has asked for such help since the cluster was last healthy. */
-    boolean wasHelped() {
-        return wasHelped;
+    boolean neededIntervention() {
+        return neededIntervention;
     }
 
     /** Ends all faults and starts the stopped nodes, except the lost ones. */

@@ -41,7 +41,7 @@ final class TestNode {
     final AtomicInteger losses = new AtomicInteger();
 
     /** Whether {@link #rot} has corrupted its current data. */
-    volatile boolean hasRotted;
+    volatile boolean hasBitRot;
 
     /** Whether its disk has ever skipped an fsync or corrupted data. */
     volatile boolean hadBadDisk;
@@ -133,7 +133,7 @@ final class TestNode {
 
     /** A diverged replica is replaced automatically, which would otherwise hide the divergence. */
     void requireNoDifference() {
-        if (!hadBadDisk && hasSaid("differs from the majority", "is not that of the majority")) {
+        if (!hadBadDisk && hasLogged("differs from the majority", "is not that of the majority")) {
             throw new AssertionError("a node with a healthy disk has diverged from its peers:\n" + process.output());
         }
     }
@@ -148,13 +148,13 @@ final class TestNode {
     }
 
     /** Whether the last process logged a message. Pass the current wording, and that of 0.3.0 if it differs. */
-    boolean hasSaid(String... wordings) {
+    boolean hasLogged(String... messages) {
         Jvm last = process;
-        return last != null && Stream.of(wordings).anyMatch(last.output()::contains);
+        return last != null && Stream.of(messages).anyMatch(last.output()::contains);
     }
 
     /** The number of output lines of its latest process that contain the text. */
-    long timesSaid(String text) {
+    long timesLogged(String text) {
         Jvm last = process;
         List<String> lines = last == null ? List.of() : last.lines("");
         return lines.stream().filter(line -> line.contains(text)).count();
@@ -194,7 +194,7 @@ final class TestNode {
 
     /** Deletes all data of the stopped node. */
     void wipe() throws IOException {
-        hasRotted = false;
+        hasBitRot = false;
         delete(data());
         delete(copied()); // The copy would belong to a former member.
     }
@@ -227,7 +227,7 @@ final class TestNode {
 
     /** Flips a bit in every occurrence of these bytes in the node's files, even while it runs. */
     void rot(byte[] bytes) throws IOException {
-        hasRotted = true;
+        hasBitRot = true;
         hadBadDisk = true;
         String sought = new String(bytes, StandardCharsets.ISO_8859_1);
         try (Stream<Path> all = Files.walk(data())) {

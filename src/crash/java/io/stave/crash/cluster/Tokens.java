@@ -48,7 +48,7 @@ final class Tokens {
             if (at.isMember()) {
                 String secret = new AccessControl(at.data()).create(new Grant(name, Right.READ, null));
                 tokens.put(name, new Token(secret, true, at, losses));
-                cluster.did(NodeEvent.TOKEN);
+                cluster.recordEvent(NodeEvent.TOKEN);
             }
         } catch (IOException e) {
             // The disk is full, so no token was issued.
@@ -68,7 +68,7 @@ final class Tokens {
         try {
             if (at.isMember() && new AccessControl(at.data()).delete(name)) {
                 tokens.put(name, new Token(tokens.get(name).secret, false, at, losses));
-                cluster.did(NodeEvent.TOKEN);
+                cluster.recordEvent(NodeEvent.TOKEN);
             }
         } catch (IOException e) {
             tokens.remove(name); // It is unknown whether the token was deleted.
@@ -76,7 +76,7 @@ final class Tokens {
     }
 
     /** Waits until all members reflect the token changes. */
-    void judge() throws InterruptedException {
+    void check() throws InterruptedException {
         tokens.values().removeIf(Token::mayBeForgotten);
         long start = System.nanoTime();
         for (Map.Entry<String, Token> named : tokens.entrySet()) {
@@ -87,8 +87,8 @@ final class Tokens {
                                 .status()
                         != (token.isGood ? 404 : 401)) {
                     if (cluster.isOverdue(start)) {
-                        throw new AssertionError(
-                                "node " + node + (token.isGood ? " rejects " : " accepts the revoked ") + named.getKey());
+                        throw new AssertionError("node " + node + (token.isGood ? " rejects " : " accepts the revoked ")
+                                + named.getKey());
                     }
                     TimeUnit.MILLISECONDS.sleep(100);
                 }

@@ -78,7 +78,7 @@ final class Client implements Runnable {
         journal.call(key, call, Kind.GET, 0);
         Entry entry = store.getEntry(Values.key(key));
         known[key] = entry == null ? Stave.NO_VERSION : entry.version();
-        journal.answer(key, call, known[key], entry == null ? 0 : Values.count(key, entry.value()));
+        journal.response(key, call, known[key], entry == null ? 0 : Values.count(key, entry.value()));
     }
 
     private void write(Kind kind, int key, long expected) {
@@ -97,11 +97,11 @@ final class Client implements Runnable {
                     case DELETE_IF -> store.delete(name, expected);
                     case GET -> throw new AssertionError(kind);
                 };
-        answered(kind, key, call, version);
+        recordResult(kind, key, call, version);
     }
 
-    private void answered(Kind kind, int key, long call, long version) {
-        journal.answer(key, call, version, 0);
+    private void recordResult(Kind kind, int key, long call, long version) {
+        journal.response(key, call, version, 0);
         if (version != Stave.NO_VERSION) {
             known[key] = kind.deletes() ? Stave.NO_VERSION : version;
             run.acknowledged();
@@ -133,9 +133,9 @@ final class Client implements Runnable {
         for (int i = 0; i < BATCH_KEYS; i++) {
             Part part = parts.get(i);
             if (result.applied()) {
-                answered(part.kind, part.key, part.call, result.version(i));
+                recordResult(part.kind, part.key, part.call, result.version(i));
             } else if (i == 0) {
-                journal.answer(part.key, part.call, Stave.NO_VERSION, 0);
+                journal.response(part.key, part.call, Stave.NO_VERSION, 0);
             } else {
                 journal.refuse(part.key, part.call);
             }

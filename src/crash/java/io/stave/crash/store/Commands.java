@@ -76,9 +76,9 @@ public final class Commands {
                 List.of("mount", "-o", "remount,bind,ro", view.toString()))) {
             Process process =
                     new ProcessBuilder(command).redirectErrorStream(true).start();
-            String said = new String(process.getInputStream().readAllBytes());
+            String output = new String(process.getInputStream().readAllBytes());
             if (process.waitFor() != 0) {
-                System.out.println(said);
+                System.out.println(output);
                 return false;
             }
         }
@@ -201,13 +201,13 @@ public final class Commands {
         }
         try (Jvm command = Jvm.start(Main.class, List.of(), arguments)) {
             int exit = command.join(Duration.ofMinutes(10));
-            String said = command.output();
-            boolean answered = key ? exit == 1 && said.contains("key not found") : exit == 0;
-            boolean absent = perhaps && exit == 1 && GONE.stream().anyMatch(said::contains);
-            if (!(answered || absent) || said.contains("this is a bug")) {
-                throw new AssertionError(arguments + " exited with " + exit + ":\n" + said);
+            String output = command.output();
+            boolean succeeded = key ? exit == 1 && output.contains("key not found") : exit == 0;
+            boolean absent = perhaps && exit == 1 && GONE.stream().anyMatch(output::contains);
+            if (!(succeeded || absent) || output.contains("this is a bug")) {
+                throw new AssertionError(arguments + " exited with " + exit + ":\n" + output);
             }
-            if (answered) {
+            if (succeeded) {
                 done.merge(String.join(" ", words), 1, Integer::sum);
             } else {
                 gone++;

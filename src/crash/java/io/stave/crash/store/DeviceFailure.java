@@ -94,8 +94,8 @@ public final class DeviceFailure {
             child.await(Run.STOPPED);
             Thread.sleep(AFTERMATH_MILLIS);
             int exit = child.kill();
-            boolean byForce = child.lines(Run.STOPPED).get(0).contains(FORCE);
-            if (exit != Jvm.KILLED || !byForce || child.printed(Run.VIOLATION)) {
+            boolean byFsync = child.lines(Run.STOPPED).get(0).contains(FORCE);
+            if (exit != Jvm.KILLED || !byFsync || child.printed(Run.VIOLATION)) {
                 throw new AssertionError("Exit " + exit + ":\n" + child.output());
             }
         }

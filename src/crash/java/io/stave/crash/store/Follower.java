@@ -77,7 +77,7 @@ public final class Follower {
 
     private void follow() throws Exception {
         Run.print(Run.OPENED, store.recoveryReport().describe());
-        Thread orders = new Thread(this::takeOrders, "orders");
+        Thread orders = new Thread(this::readCommands, "orders");
         orders.setDaemon(true);
         orders.start();
         List<Thread> threads = new ArrayList<>();
@@ -136,7 +136,9 @@ public final class Follower {
                 int key = anyKey(random);
                 Entry entry = store.getEntry(Values.key(key));
                 seen.check(key, entry);
-                check(entry == null || entry.version() <= next, "key " + key + " has " + entry + ", but the store's version is " + next);
+                check(
+                        entry == null || entry.version() <= next,
+                        "key " + key + " has " + entry + ", but the store's version is " + next);
             }
         }
     }
@@ -244,7 +246,7 @@ public final class Follower {
         check(!Files.exists(maps), "unlinked segments are still mapped");
     }
 
-    private void takeOrders() {
+    private void readCommands() {
         try (BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII))) {
             for (String order = in.readLine(); order != null; order = in.readLine()) {
                 if (order.equals("stop")) {

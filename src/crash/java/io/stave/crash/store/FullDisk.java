@@ -50,12 +50,12 @@ public final class FullDisk {
     private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /** If no background merge completes for this long, the merger is busy elsewhere or has nothing to merge. */
-    private static final long REFUSED_FOR_GOOD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long MERGE_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Path path;
     private final Path others;
     private final Options options;
-    private final boolean byHand;
+    private final boolean manual;
     private final int longestValue;
     private final SplittableRandom random;
 
@@ -75,7 +75,7 @@ public final class FullDisk {
     private FullDisk(Path volume, Options options, int longestValue, long seed) {
         this.path = volume.resolve("store");
         this.others = volume.resolve("others");
-        this.byHand = !options.mergePolicy().isAutomatic();
+        this.manual = !options.mergePolicy().isAutomatic();
         this.longestValue = longestValue;
         this.random = new SplittableRandom(seed);
         this.options = options;
@@ -122,7 +122,7 @@ public final class FullDisk {
 
     private void run() throws Exception {
         try (Reading reading = new Reading()) {
-            surprise();
+            fillDiskExternally();
             int first = 0;
             for (int round = 1; round <= ROUNDS; round++) {
                 int filled = fill();
@@ -228,11 +228,11 @@ public final class FullDisk {
             // Merging may reclaim overwritten values: once if manual, or for as long as background merges make
             // progress.
             long merged = store.stats().merges().count();
-            if (refusedSince == 0 || !byHand && merged != merges) {
+            if (refusedSince == 0 || !manual && merged != merges) {
                 refusedSince = System.nanoTime();
                 merges = merged;
-            } else if (byHand
-                    || System.nanoTime() - refusedSince > REFUSED_FOR_GOOD_NANOS
+            } else if (manual
+                    || System.nanoTime() - refusedSince > MERGE_STALL_NANOS
                             && store.merge().bytesReclaimed() == 0) {
                 return filled;
             }
@@ -255,7 +255,7 @@ public final class FullDisk {
     }
 
     /** Simulates another program filling the disk while the store still assumes free space, and then releasing it. */
-    private void surprise() throws IOException {
+    private void fillDiskExternally() throws IOException {
         check(put(nextKey), "a put into a new store was rejected"); // caches the free space
         Volume.crowd(others);
         int refused = 0;
@@ -268,7 +268,7 @@ public final class FullDisk {
     }
 
     private void merge() {
-        if (byHand) {
+        if (manual) {
             store.merge();
         } else {
             pause();

@@ -41,7 +41,7 @@ class LargeValueCrashIT {
     /** The extra byte makes the last chunk a short one. */
     private final LargeValue value = new LargeValue(seed, Long.getLong("stave.crash.largeBytes", DEFAULT_BYTES) + 1);
 
-    private final Duration patience = Jvm.TIMEOUT.plusSeconds(value.length() / BYTES_PER_SECOND);
+    private final Duration timeout = Jvm.TIMEOUT.plusSeconds(value.length() / BYTES_PER_SECOND);
 
     @Test
     void killedUploadResumesWithTheMissingChunks() throws Exception {
@@ -91,32 +91,32 @@ class LargeValueCrashIT {
         void in(Path scratch) throws Exception;
     }
 
-    private void withScratch(String name, TestBody deeds) throws Exception {
+    private void withScratch(String name, TestBody body) throws Exception {
         Scratch scratch = Scratch.create(name);
         try {
-            deeds.in(scratch.path());
+            body.in(scratch.path());
         } catch (AssertionError | RuntimeException e) {
             throw scratch.failed("Seed " + seed, e);
         }
         scratch.delete();
     }
 
-    private static Jvm start(Action deed, Path store, LargeValue value) throws IOException {
-        return Jvm.start(LargeValueWorkload.class, LITTLE_MEMORY, LargeValueWorkload.arguments(deed, store, value));
+    private static Jvm start(Action action, Path store, LargeValue value) throws IOException {
+        return Jvm.start(LargeValueWorkload.class, LITTLE_MEMORY, LargeValueWorkload.arguments(action, store, value));
     }
 
     /** Kills a child once it has printed a tag {@code times} times, and returns the lines with that tag. */
-    private List<String> killHalfWay(Action deed, Path store, LargeValue value, String word, int times)
+    private List<String> killHalfWay(Action action, Path store, LargeValue value, String word, int times)
             throws Exception {
-        try (Jvm child = start(deed, store, value)) {
-            child.await(patience, () -> child.lines(word).size() >= times, times + " times " + word);
+        try (Jvm child = start(action, store, value)) {
+            child.await(timeout, () -> child.lines(word).size() >= times, times + " times " + word);
             assertEquals(Jvm.KILLED, child.kill(), () -> "the process exited before it was killed:\n" + child.output());
             return child.lines(word);
         }
     }
 
     private void end(Jvm child) throws InterruptedException {
-        assertEquals(0, child.join(patience), child::output);
+        assertEquals(0, child.join(timeout), child::output);
         assertTrue(child.printed(Run.CLOSED) && !child.printed(Run.VIOLATION), child::output);
     }
 

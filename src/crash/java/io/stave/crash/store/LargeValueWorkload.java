@@ -62,8 +62,8 @@ final class LargeValueWorkload {
         READ
     }
 
-    static List<String> arguments(Action deed, Path directory, LargeValue value) {
-        return List.of(deed.name(), directory.toString(), "" + value.seed(), "" + value.length());
+    static List<String> arguments(Action action, Path directory, LargeValue value) {
+        return List.of(action.name(), directory.toString(), "" + value.seed(), "" + value.length());
     }
 
     /** Arguments: action, store directory, and the value's seed and length. */
@@ -125,10 +125,10 @@ final class LargeValueWorkload {
 
     private void put() throws IOException {
         long part = value.length() / PARTS;
-        long[] said = new long[1];
+        long[] output = new long[1];
         InputStream stream = value.stream(read -> {
-            while (read >= said[0] * part) {
-                Run.print(PART, "" + said[0]++);
+            while (read >= output[0] * part) {
+                Run.print(PART, "" + output[0]++);
             }
         });
         long unused = store.put(KEY, stream);

@@ -57,7 +57,10 @@ class LastWriteTest {
                     TimeUnit.MILLISECONDS.sleep(10);
                     reader.refresh();
                 }
-                assertThrows(StoreLockedException.class, () -> Stave.open(store()), "a reader does not affect the writer's lock");
+                assertThrows(
+                        StoreLockedException.class,
+                        () -> Stave.open(store()),
+                        "a reader does not affect the writer's lock");
                 assertEquals(Jvm.KILLED, writer.kill());
                 assertFalse(reader.refresh(), "there are no further writes");
             }

@@ -47,7 +47,7 @@ class LinearizabilityCrashIT {
         }
         look(settings, history);
         List<String> violations = Linearizability.violations(history);
-        long lost = history.stream().filter(call -> !call.answered()).count();
+        long lost = history.stream().filter(call -> !call.completed()).count();
         assertTrue(
                 violations.isEmpty(),
                 () -> "Seed " + seed + ", evidence in " + scratch.path() + ":\n  " + String.join("\n  ", violations));

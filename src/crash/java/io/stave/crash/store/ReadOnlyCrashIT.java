@@ -48,7 +48,7 @@ class ReadOnlyCrashIT {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
             for (int epoch = 1; System.nanoTime() < deadline; epoch++) {
                 settings = settings.epoch(epoch, scratch.directory("journals-" + epoch));
-                life(settings, reader);
+                runWriter(settings, reader);
                 Scratch.deleteAll(settings.journals());
             }
             RecoveryReport recovered;
@@ -61,8 +61,8 @@ class ReadOnlyCrashIT {
             reader.await(Run.CLOSED, Run.VIOLATION);
             assertHealthy(reader);
             assertEquals(List.of(Follower.HOLDS + ' ' + holds), reader.lines(Follower.HOLDS), recovered::describe);
-            System.out.println("Reader with a live writer, " + seconds + " s: " + kills + " kills, " + closes + " closes; "
-                    + reader.lines(Follower.FOLLOWED) + "; " + holds + ". Seed " + seed);
+            System.out.println("Reader with a live writer, " + seconds + " s: " + kills + " kills, " + closes
+                    + " closes; " + reader.lines(Follower.FOLLOWED) + "; " + holds + ". Seed " + seed);
         } catch (AssertionError | RuntimeException e) {
             throw scratch.failed("Seed " + seed, e);
         }
@@ -70,7 +70,7 @@ class ReadOnlyCrashIT {
     }
 
     /** Runs one writer process from recovery to exit. */
-    private void life(Settings settings, Jvm reader) throws Exception {
+    private void runWriter(Settings settings, Jvm reader) throws Exception {
         try (Jvm writer = Jvm.start(Workload.class, List.of(), settings.toArguments())) {
             writer.await(Run.READY);
             long end = System.nanoTime()
@@ -80,7 +80,10 @@ class ReadOnlyCrashIT {
                 assertHealthy(reader);
             }
             if (random.nextBoolean()) {
-                assertEquals(Jvm.KILLED, writer.kill(), () -> "the process exited before it was killed:\n" + writer.output());
+                assertEquals(
+                        Jvm.KILLED,
+                        writer.kill(),
+                        () -> "the process exited before it was killed:\n" + writer.output());
                 kills++;
             } else {
                 writer.send("stop");
@@ -88,7 +91,9 @@ class ReadOnlyCrashIT {
                 closes++;
             }
             for (String word : List.of(Run.VIOLATION, Run.ERROR, Run.STOPPED)) {
-                assertTrue(writer.lines(word).isEmpty(), () -> "The writer reported errors while a reader ran:\n" + writer.output());
+                assertTrue(
+                        writer.lines(word).isEmpty(),
+                        () -> "The writer reported errors while a reader ran:\n" + writer.output());
             }
         }
     }

@@ -159,7 +159,7 @@ final class Writer implements Runnable {
     /** Issues several concurrent asynchronous puts of different keys. */
     private void burst() {
         Map<Integer, CompletableFuture<Long>> futures = new LinkedHashMap<>();
-        Map<Integer, Known> meant = new HashMap<>();
+        Map<Integer, Known> intended = new HashMap<>();
         int size = 2 + random.nextInt(MAX_BURST - 1);
         for (int i = 0; i < size; i++) {
             int key = anyKey();
@@ -167,13 +167,13 @@ final class Writer implements Runnable {
                 int length = Math.min(anyLength(), 4096);
                 long c = ++count;
                 journal.put(key, c, length);
-                meant.put(key, new Known(0, c, length));
+                intended.put(key, new Known(0, c, length));
                 futures.put(key, store.putAsync(Values.key(key), Values.value(key, c, length)));
             }
         }
         List<StoreFailedException> fatal = new ArrayList<>();
         futures.forEach((key, future) -> {
-            Known wanted = meant.get(key);
+            Known wanted = intended.get(key);
             try {
                 apply(key, wanted.count, wanted.length, () -> join(future));
             } catch (StoreFailedException e) {
@@ -295,8 +295,8 @@ final class Writer implements Runnable {
             return;
         }
         if (version == 0 && length >= 0) {
-            run.violation(
-                    "key " + key + ": the write with count " + c + " was rejected, although no other thread writes the key");
+            run.violation("key " + key + ": the write with count " + c
+                    + " was rejected, although no other thread writes the key");
             journal.not(key, c);
             return;
         }

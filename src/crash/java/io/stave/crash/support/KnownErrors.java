@@ -34,12 +34,12 @@ public final class KnownErrors {
     private KnownErrors() {}
 
     /** Returns the error code of an HTTP response; empty if it has none. */
-    public static String ofHttp(int status, String answer) {
-        int start = answer.indexOf(ERROR) + ERROR.length();
-        String code = start < ERROR.length() ? "" : answer.substring(start, answer.indexOf('"', start));
+    public static String ofHttp(int status, String response) {
+        int start = response.indexOf(ERROR) + ERROR.length();
+        String code = start < ERROR.length() ? "" : response.substring(start, response.indexOf('"', start));
         Set<String> known = HTTP.get(status);
         if (known == null || !code.isEmpty() && !known.contains(code)) {
-            throw new AssertionError(answer);
+            throw new AssertionError(response);
         }
         return code;
     }

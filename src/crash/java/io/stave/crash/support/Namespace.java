@@ -34,10 +34,10 @@ public final class Namespace {
     private Namespace() {}
 
     /** Runs {@code main} to completion, asserts that it succeeds, and prints its output. */
-    public static void run(Class<?> main, Duration patience, List<String> tools, String... arguments) throws Exception {
+    public static void run(Class<?> main, Duration timeout, List<String> tools, String... arguments) throws Exception {
         require(tools);
         try (Jvm jvm = Jvm.start(UNSHARE, main, List.of(), Arrays.asList(arguments))) {
-            int exit = jvm.join(patience);
+            int exit = jvm.join(timeout);
             if (exit == CANNOT_MOUNT) {
                 skip("this root may not mount:\n" + jvm.output());
             }
@@ -64,7 +64,7 @@ public final class Namespace {
     }
 
     /** Returns why a {@link #MACHINE} cannot be created here, or null if it can. */
-    public static @Nullable String obstacle(List<String> tools) throws IOException, InterruptedException {
+    public static @Nullable String skipReason(List<String> tools) throws IOException, InterruptedException {
         for (String tool : tools) {
             if (!installed(tool)) {
                 return tool + " is not installed";

@@ -31,16 +31,16 @@ public final class ServerConnection implements AutoCloseable {
         }
 
         /** Returns an HTTP request for a key, which may be followed by query parameters. */
-        public static Request http(String verb, String key, byte[] value, String... headers) {
-            StringBuilder head = new StringBuilder(verb + " /kv/" + escape(key) + " HTTP/1.1\r\nHost: localhost\r\n");
+        public static Request http(String method, String key, byte[] value, String... headers) {
+            StringBuilder head = new StringBuilder(method + " /kv/" + escape(key) + " HTTP/1.1\r\nHost: localhost\r\n");
             for (String header : headers) {
                 head.append(header).append("\r\n");
             }
             return new Request(head + "Content-Length: " + value.length + "\r\n\r\n", value, "");
         }
 
-        public static Request http(String verb, String key, String value, String... headers) {
-            return http(verb, key, value.getBytes(ISO_8859_1), headers);
+        public static Request http(String method, String key, String value, String... headers) {
+            return http(method, key, value.getBytes(ISO_8859_1), headers);
         }
 
         /** Returns an HTTP batch request for operations in JSON. */
@@ -67,12 +67,12 @@ public final class ServerConnection implements AutoCloseable {
      * @param error the HTTP error code, or its equivalent for the Redis protocol; empty if there is none
      * @param headers the HTTP headers, with lower-case names
      */
-    public record Answer(
-            int status, byte @Nullable [] value, List<Answer> elements, String error, Map<String, String> headers) {
+    public record Response(
+            int status, byte @Nullable [] value, List<Response> elements, String error, Map<String, String> headers) {
 
         private static final Pattern VERSION = Pattern.compile("version\":(\\d+)");
 
-        public Answer(int status, byte @Nullable [] value) {
+        public Response(int status, byte @Nullable [] value) {
             this(status, value, List.of(), "", Map.of());
         }
 
@@ -139,12 +139,12 @@ public final class ServerConnection implements AutoCloseable {
         /**
          * Checks a response.
          *
-         * @param answer the response, or null after a timeout
+         * @param response the response, or null after a timeout
          */
-        void answered(Request request, @Nullable Answer answer, long start, long end);
+        void onResponse(Request request, @Nullable Response response, long start, long end);
     }
 
-    private Listener listener = (request, answer, start, end) -> {};
+    private Listener listener = (request, response, start, end) -> {};
 
     /** The server's most recent rejection message. */
     private String refusal = "";
@@ -162,14 +162,14 @@ public final class ServerConnection implements AutoCloseable {
     }
 
     /** Connects with a response timeout; 0 means none. */
-    public ServerConnection(InetSocketAddress server, boolean http, int patienceMillis) throws IOException {
+    public ServerConnection(InetSocketAddress server, boolean http, int timeoutMillis) throws IOException {
         this.server = server;
         this.http = http;
         this.socket = new Socket();
         try {
             this.socket.connect(server, CONNECT_MILLIS);
             this.socket.setTcpNoDelay(true);
-            this.socket.setSoTimeout(patienceMillis);
+            this.socket.setSoTimeout(timeoutMillis);
             this.in = new BufferedInputStream(socket.getInputStream(), 64 << 10);
         } catch (IOException e) {
             socket.close();
@@ -236,34 +236,34 @@ public final class ServerConnection implements AutoCloseable {
         return new Request(line + "\r\n");
     }
 
-    public Answer call(String line) throws IOException {
+    public Response call(String line) throws IOException {
         return call(words(line));
     }
 
-    public Answer call(Request request) throws IOException {
+    public Response call(Request request) throws IOException {
         long start = System.nanoTime();
-        Answer answer;
+        Response response;
         try {
             send(request, request.length());
-            answer = read();
+            response = read();
         } catch (SocketTimeoutException e) {
-            listener.answered(request, null, start, System.nanoTime());
+            listener.onResponse(request, null, start, System.nanoTime());
             throw e;
         }
-        listener.answered(request, answer, start, System.nanoTime());
-        return answer;
+        listener.onResponse(request, response, start, System.nanoTime());
+        return response;
     }
 
     /** Executes commands in a Redis transaction and returns the reply to {@code EXEC}. */
-    public Answer transaction(Request... commands) throws IOException {
-        Answer begun = call("MULTI");
+    public Response transaction(Request... commands) throws IOException {
+        Response begun = call("MULTI");
         if (!begun.isDone()) {
             return begun;
         }
         for (Request command : commands) {
-            Answer queued = call(command);
+            Response queued = call(command);
             if (!queued.isDone()) {
-                Answer unused = call("DISCARD");
+                Response unused = call("DISCARD");
                 return queued;
             }
         }
@@ -271,7 +271,7 @@ public final class ServerConnection implements AutoCloseable {
     }
 
     /** Reads the next response. */
-    public Answer read() throws IOException {
+    public Response read() throws IOException {
         return http ? readHttp() : readRedis();
     }
 
@@ -289,7 +289,7 @@ public final class ServerConnection implements AutoCloseable {
     }
 
     /** Sends the start of a request on a separate connection, then disconnects. */
-    public void leaveAfter(Request request, long length, SplittableRandom random) {
+    public void disconnectAfter(Request request, long length, SplittableRandom random) {
         try (ServerConnection other = new ServerConnection(server, http, 0)) {
             if (random.nextBoolean()) {
                 other.socket.setSoLinger(true, 0);
@@ -320,7 +320,7 @@ public final class ServerConnection implements AutoCloseable {
         return bytes;
     }
 
-    private Answer readHttp() throws IOException {
+    private Response readHttp() throws IOException {
         int status = Integer.parseInt(line().split(" ")[1]);
         Map<String, String> headers = new HashMap<>();
         for (String header = line(); !header.isEmpty(); header = line()) {
@@ -331,39 +331,39 @@ public final class ServerConnection implements AutoCloseable {
         }
         byte[] body = bytes(Integer.parseInt(headers.getOrDefault("content-length", "0")));
         if (status < 300) {
-            return new Answer(status, body, List.of(), "", headers);
+            return new Response(status, body, List.of(), "", headers);
         }
         refusal = status + " " + new String(body, ISO_8859_1);
-        return new Answer(status, null, List.of(), KnownErrors.ofHttp(status, refusal), headers);
+        return new Response(status, null, List.of(), KnownErrors.ofHttp(status, refusal), headers);
     }
 
-    private Answer readRedis() throws IOException {
+    private Response readRedis() throws IOException {
         String line = line();
         char type = line.charAt(0);
         if (line.equals("$-1") || line.equals("*-1")) {
-            return new Answer(404, null);
+            return new Response(404, null);
         }
         if (type == '$') {
             byte[] value = bytes(Integer.parseInt(line.substring(1)));
             byte[] unusedEnd = bytes(2);
-            return new Answer(200, value);
+            return new Response(200, value);
         }
         if (type == '*') {
-            List<Answer> elements = new ArrayList<>();
+            List<Response> elements = new ArrayList<>();
             for (int left = Integer.parseInt(line.substring(1)); left > 0; left--) {
                 elements.add(readRedis());
             }
-            return new Answer(200, elements.isEmpty() ? null : elements.get(0).value, elements, "", Map.of());
+            return new Response(200, elements.isEmpty() ? null : elements.get(0).value, elements, "", Map.of());
         }
         if (type == ':') {
-            return new Answer(200, line.substring(1).getBytes(ISO_8859_1));
+            return new Response(200, line.substring(1).getBytes(ISO_8859_1));
         }
         if (type != '-') {
-            return new Answer(200, null);
+            return new Response(200, null);
         }
         refusal = line;
         String error = KnownErrors.ofRedis(line);
-        return new Answer(KnownErrors.status(error), null, List.of(), error, Map.of());
+        return new Response(KnownErrors.status(error), null, List.of(), error, Map.of());
     }
 
     @Override

@@ -69,7 +69,8 @@ class ReplacedSegmentTest {
         try (Stave open = write()) {
             open.merge();
         }
-        assertTrue(Files.notExists(store.resolve(SegmentNames.segment(SEGMENT))), "the merge did not remove the segment");
+        assertTrue(
+                Files.notExists(store.resolve(SegmentNames.segment(SEGMENT))), "the merge did not remove the segment");
     }
 
     @Test

@@ -42,7 +42,7 @@ class TourCheckerTest {
             List.of()));
     private final AckLog log = new AckLog(FILES);
     private long lastVersion;
-    private long strangers;
+    private long unexpectedKeys;
 
     @BeforeEach
     void putEverything() {
@@ -71,7 +71,7 @@ class TourCheckerTest {
             List<Integer> files = new ArrayList<>(allFiles());
             Collections.shuffle(files, random);
             List<Integer> victims = files.subList(0, 1 + random.nextInt(10));
-            victims.forEach(file -> spoil(file, random));
+            victims.forEach(file -> corrupt(file, random));
             Set<String> expected = victims.stream().map(this::name).collect(Collectors.toCollection(TreeSet::new));
             Set<String> found = verdict().losses().stream()
                     .map(TourChecker.Loss::name)
@@ -83,7 +83,7 @@ class TourCheckerTest {
         }
     }
 
-    private void spoil(int file, Random random) {
+    private void corrupt(int file, Random random) {
         Entry entry = store.get(name(file));
         if (entry == null) {
             store.put(name(file), new Entry(key(file), disk.get(name(file)), 1 + file));
@@ -138,7 +138,7 @@ class TourCheckerTest {
 
     @Test
     void unexpectedKeyIsDetectedByKeyCount() {
-        strangers = 1;
+        unexpectedKeys = 1;
         assertEquals(
                 List.of(new TourChecker.Loss("the key count", "is 61, but 60 keys were found")),
                 verdict().losses());
@@ -204,9 +204,9 @@ class TourCheckerTest {
 
     @Test
     void progressIsReportedForEveryFile() {
-        List<Integer> told = new ArrayList<>();
-        verdict(log, told::add);
-        assertEquals(IntStream.rangeClosed(1, FILES).boxed().toList(), told);
+        List<Integer> reported = new ArrayList<>();
+        verdict(log, reported::add);
+        assertEquals(IntStream.rangeClosed(1, FILES).boxed().toList(), reported);
     }
 
     private void assertLost(int file, String what) {
@@ -219,7 +219,7 @@ class TourCheckerTest {
 
     private CheckResult verdict(AckLog acknowledged, IntConsumer progress) {
         return new TourChecker(plan, acknowledged, key -> store.get(new String(key, UTF_8)), this::read)
-                .run("now", store.size() + strangers, progress);
+                .run("now", store.size() + unexpectedKeys, progress);
     }
 
     private byte[] read(TourFile file) throws IOException {

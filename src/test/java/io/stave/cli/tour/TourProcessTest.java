@@ -29,7 +29,7 @@ class TourProcessTest {
     Path temp;
 
     @BeforeEach
-    void fillTheFolder() throws IOException {
+    void fillFolder() throws IOException {
         for (int i = 0; i < 6000; i++) {
             Files.writeString(folder.resolve("file" + i), "content " + i);
         }
@@ -37,7 +37,7 @@ class TourProcessTest {
 
     @Test
     void stoppingTheTourRemovesItsStoreAndChildProcess() throws Exception {
-        Process tour = tourThatHasAChildWriting();
+        Process tour = startTourWithWritingChild();
         List<ProcessHandle> children = tour.descendants().toList();
         assertEquals(1, children.size(), "the child that writes");
         tour.destroy();
@@ -52,7 +52,7 @@ class TourProcessTest {
     @Tag("long")
     @Test
     void childDoesNotOutliveAParentThatIsKilled() throws Exception {
-        Process tour = tourThatHasAChildWriting();
+        Process tour = startTourWithWritingChild();
         List<ProcessHandle> children = tour.descendants().toList();
         assertEquals(1, children.size(), "the child that writes");
         tour.destroyForcibly();
@@ -73,7 +73,7 @@ class TourProcessTest {
         }
     }
 
-    private Process tourThatHasAChildWriting() throws Exception {
+    private Process startTourWithWritingChild() throws Exception {
         Process tour = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
@@ -87,14 +87,14 @@ class TourProcessTest {
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
-        while (!aSegmentIsThere()) {
+        while (!segmentExists()) {
             assertTrue(tour.isAlive(), "the tour ended before its child began");
             Thread.sleep(5);
         }
         return tour;
     }
 
-    private boolean aSegmentIsThere() throws IOException {
+    private boolean segmentExists() throws IOException {
         try (Stream<Path> files =
                 Files.find(temp, 3, (path, attributes) -> path.toString().endsWith(".seg"))) {
             return files.findAny().isPresent();

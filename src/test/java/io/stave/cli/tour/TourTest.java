@@ -51,8 +51,8 @@ class TourTest {
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
 
     @BeforeAll
-    static void makeATour(@TempDir Path temp) throws IOException {
-        fillTheFolder();
+    static void runTour(@TempDir Path temp) throws IOException {
+        fillFolder();
         Terminal silent = new Terminal(
                 new PrintStream(PrintStream.nullOutputStream()),
                 new PrintStream(PrintStream.nullOutputStream()),
@@ -62,7 +62,7 @@ class TourTest {
         result = Tour.execute(TourInput.of(folder), temp, Stave::open, new ProgressReporter(silent));
     }
 
-    private static void fillTheFolder() throws IOException {
+    private static void fillFolder() throws IOException {
         Random random = new Random(3);
         for (int i = 0; i < FILES; i++) {
             byte[] content = new byte[i == 7 ? 0 : random.nextInt(20_000)];
@@ -74,7 +74,7 @@ class TourTest {
     }
 
     @AfterEach
-    void nothingIsLeftBehind() throws IOException {
+    void assertNoFilesLeft() throws IOException {
         try (Stream<Path> left = Files.list(temp)) {
             assertEquals(List.of(), left.toList());
         }

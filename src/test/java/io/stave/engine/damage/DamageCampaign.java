@@ -54,8 +54,8 @@ final class DamageCampaign {
     }
 
     /**
-     * Checks all cases. One in {@code readEvery} is also opened read-only, and one in {@code goOnEvery} is used further
-     * after the open.
+     * Checks all cases. One in {@code readEvery} is also opened read-only, and one in {@code keepUsingEvery} is used
+     * further after the open.
      */
     DamageCampaign run(int readEvery, int keepUsingEvery) {
         ExecutorService executor = Executors.newFixedThreadPool(THREADS, body -> {

@@ -95,7 +95,7 @@ final class DamageChecker {
     /**
      * Opens the store for writing.
      *
-     * @param goesOn whether to keep using a store that opened, or to undo the damage of one that was rejected
+     * @param keepUsing whether to keep using a store that opened, or to undo the damage of one that was rejected
      */
     Verdict write(boolean keepUsing) {
         SimulatedDirectory disk = store.disk();

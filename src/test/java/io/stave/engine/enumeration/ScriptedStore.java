@@ -84,7 +84,7 @@ final class ScriptedStore {
     /**
      * Starts from the given disk image.
      *
-     * @param disguise wraps the disk that the store sees
+     * @param wrapper wraps the disk that the store sees
      */
     ScriptedStore(SimulatedDirectory image, long seed, UnaryOperator<StoreDirectory> wrapper) {
         this.directory = image.keepHistory();

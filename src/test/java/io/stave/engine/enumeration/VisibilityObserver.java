@@ -23,7 +23,7 @@ final class VisibilityObserver {
      * Creates an observer.
      *
      * @param visible the store's visible contents
-     * @param leftByACrash its contents if all unsynced data were lost
+     * @param crashContents its contents if all unsynced data were lost
      */
     VisibilityObserver(Supplier<Map<Integer, ModelValue>> visible, Supplier<Map<Integer, ModelValue>> crashContents) {
         this.visible = visible;
