@@ -19,7 +19,7 @@ public final class Bench {
             ./bench restart [options]         open and close with up to 100 million keys: 12 minutes, 12 GB of disk
             ./bench compression DIRECTORY     disk use and gets with zstd; reads "apt-cache dumpavail" from standard input
             ./bench server [TURNS]            the server against Redis, which must be installed: ten minutes
-            ./bench cluster [TURNS]           a three-node cluster against etcd, which must be installed: ten minutes
+            ./bench cluster [TURNS]           a three-node cluster against etcd; needs etcd and h2load: ten minutes
             ./bench changes [TURNS [DIVISOR]] the change feed against etcd: five minutes; DIVISOR scales it down
             ./bench report [RUN.json [DOCS]]  the pages and charts from saved results, by default the published ones
             options (lists are comma-separated): --peers= --works= --keys= --value= --rounds= --seconds=

@@ -31,9 +31,9 @@ record EtcdFeed(int port) implements Feed {
     private static final int ENTRY_REVISION = 3;
     private static final int ENTRY_VALUE = 5;
 
-    /** A linearizable get; the future holds the raw response. */
-    Future<ByteString> get(Grpc client, ByteString key) {
-        return client.call(port, "/etcdserverpb.KV/Range", field(KEY, key));
+    /** A linearizable get. */
+    static ByteString getRequest(ByteString key) {
+        return field(KEY, key);
     }
 
     @Override
@@ -112,7 +112,7 @@ record EtcdFeed(int port) implements Feed {
         throw new IOException("etcd message lacks field " + number);
     }
 
-    private static ByteString putRequest(ByteString key) {
+    static ByteString putRequest(ByteString key) {
         return field(KEY, key).concat(field(PUT_VALUE, VALUE));
     }
 
